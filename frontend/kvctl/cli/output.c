@@ -131,8 +131,9 @@ output_set(json_t *object, const char *name, struct slice bytes)
 	buffer_deinit(&encoded);
 }
 
-void
-output_set_value(json_t *object, enum value_type type, struct slice value)
+/* Sets the members that value_json.h has for a string or a collection. */
+static void
+set_value(json_t *object, enum value_type type, struct slice value)
 {
 	struct buffer text = {0};
 	json_t *members;
@@ -148,6 +149,32 @@ output_set_value(json_t *object, enum value_type type, struct slice value)
 	buffer_deinit(&text);
 	CHECK(members != NULL && json_object_update(object, members) == 0);
 	json_decref(members);
+}
+
+void
+output_entry(
+    json_t *front, enum value_type type, struct slice value, json_t *back)
+{
+	struct buffer text = {0};
+
+	if (!value_type_is_opaque(type)) {
+		set_value(front, type, value);
+		CHECK(json_object_update_new(front, back) == 0);
+		output_json(front);
+		return;
+	}
+	/* jansson would rewrite the numbers of a document, or refuse them. */
+	buffer_append_byte(&text, ',');
+	value_json_append(&text, type, value);
+	buffer_append_byte(&text, ',');
+	putchar('{');
+	(void)json_dumpf(front, stdout, JSON_COMPACT | JSON_EMBED);
+	fwrite(buffer_slice(&text).data, 1, buffer_size(&text), stdout);
+	(void)json_dumpf(back, stdout, JSON_COMPACT | JSON_EMBED);
+	puts("}");
+	buffer_deinit(&text);
+	json_decref(front);
+	json_decref(back);
 }
 
 struct slice

@@ -30,8 +30,12 @@ size_t output_character(struct slice bytes, char out[OUTPUT_CHARACTER_BYTES]);
 /* Sets `name` to the text, or "<name>_b64" if the bytes are no UTF-8. */
 void output_set(json_t *object, const char *name, struct slice bytes);
 
-/* Sets the member that value_json.h has for it. */
-void output_set_value(json_t *object, enum value_type type, struct slice value);
+/*
+ * Prints one object with the members of `front`, those that value_json.h has
+ * for the value, and those of `back`. Releases both, which must not be empty.
+ */
+void output_entry(
+    json_t *front, enum value_type type, struct slice value, json_t *back);
 
 /*
  * A value as text: a string as it is, elements as JSON, for which `memory` is

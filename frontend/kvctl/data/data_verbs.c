@@ -203,20 +203,22 @@ kvctl_put(const struct kvctl *kvctl)
 }
 
 /* "ttl_ms" is null for one that never expires. */
-static json_t *
-entry_json(const struct frame_entry *entry, bool has_value)
+static void
+print_json(const struct frame_entry *entry, bool has_value)
 {
-	json_t *object = json_object();
+	json_t *front = json_object();
+	json_t *back = has_value ? json_object() : front;
 
-	output_set(object, "key", entry->key);
-	if (has_value)
-		output_set_value(
-		    object, (enum value_type)entry->type, entry->value);
-	output_set_number(object, "sequence", entry->sequence);
-	json_object_set_new(object, "ttl_ms",
+	output_set(front, "key", entry->key);
+	output_set_number(back, "sequence", entry->sequence);
+	json_object_set_new(back, "ttl_ms",
 	    entry->ttl_ms == 0 ? json_null()
 			       : json_integer((json_int_t)entry->ttl_ms));
-	return object;
+	if (has_value)
+		output_entry(
+		    front, (enum value_type)entry->type, entry->value, back);
+	else
+		output_json(front);
 }
 
 /* The elements of a hash or set stand as JSON. */
@@ -234,7 +236,7 @@ print_entry(
     const struct kvctl *kvctl, const struct frame_entry *entry, bool has_value)
 {
 	if (kvctl->is_json) {
-		output_json(entry_json(entry, has_value));
+		print_json(entry, has_value);
 		return;
 	}
 	output_escaped(entry->key);
@@ -346,7 +348,7 @@ kvctl_get(const struct kvctl *kvctl)
 	if (code != EXIT_DONE)
 		return code;
 	if (kvctl->is_json)
-		output_json(entry_json(&entry, true));
+		print_json(&entry, true);
 	else
 		print_value(&entry, output_raw);
 	return EXIT_DONE;
@@ -388,7 +390,7 @@ kvctl_ttl(const struct kvctl *kvctl)
 	if (code != EXIT_DONE)
 		return code;
 	if (kvctl->is_json)
-		output_json(entry_json(&entry, false));
+		print_json(&entry, false);
 	else if (entry.ttl_ms == 0)
 		puts("never");
 	else

@@ -80,20 +80,24 @@ set_head(json_t *object, const struct large *large)
 	json_object_set_new(object, name, head);
 }
 
+/* Prints an entry that is all in memory, and releases both objects. */
 static void
-set_value(json_t *object, const struct db_dump_entry *entry)
+print_inline(const struct db_dump_entry *entry, json_t *front, json_t *back)
 {
 	struct large large;
 
 	if (entry->kind == DB_DUMP_RANGE && entry->value.size > 0)
-		output_set(object, "end", entry->value);
-	if (entry->kind != DB_DUMP_PUT)
-		return;
-	if (value_type_has_header(entry->type) &&
-	    large_open(entry->value, &large))
-		set_head(object, &large);
-	else
-		output_set_value(object, entry->type, entry->value);
+		output_set(front, "end", entry->value);
+	if (entry->kind == DB_DUMP_PUT) {
+		if (!value_type_has_header(entry->type) ||
+		    !large_open(entry->value, &large)) {
+			output_entry(front, entry->type, entry->value, back);
+			return;
+		}
+		set_head(front, &large);
+	}
+	CHECK(json_object_update_new(front, back) == 0);
+	output_json(front);
 }
 
 static bool
@@ -170,12 +174,10 @@ print_entry(void *context, const struct db_dump_entry *entry)
 	if (entry->elements != NULL) {
 		is_done = print_large(entry, front, back);
 		json_decref(front);
+		json_decref(back);
 	} else {
-		set_value(front, entry);
-		CHECK(json_object_update(front, back) == 0);
-		output_json(front);
+		print_inline(entry, front, back);
 	}
-	json_decref(back);
 	/* The reader of a pipe may have seen enough. */
 	return is_done && ferror(stdout) == 0;
 }

@@ -7,6 +7,9 @@
 #include "common/codec/decimal.h"
 #include "common/codec/json_text.h"
 #include "common/command/limits.h"
+#include "common/document/document_compact.h"
+#include "common/types/opaque.h"
+#include "common/types/value_module.h"
 #include "frontend/access/command_set.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
@@ -30,6 +33,7 @@ enum shape {
 	SHAPE_SET, /* key value [option]... */
 	SHAPE_SET_FOR, /* key time value */
 	SHAPE_SET_MANY, /* key value [key value]... */
+	SHAPE_SET_DOCUMENT, /* key path document */
 	SHAPE_DELETE, /* key... */
 	SHAPE_EXPIRE, /* key time [condition] */
 	SHAPE_PERSIST, /* key */
@@ -51,6 +55,7 @@ static const struct command {
     {"setex", SHAPE_SET_FOR, UNIT_S, 4, 4, 0},
     {"psetex", SHAPE_SET_FOR, UNIT_MS, 4, 4, 0},
     {"mset", SHAPE_SET_MANY, UNIT_S, 3, RESP_ARGUMENTS_MAX, 0},
+    {"json.set", SHAPE_SET_DOCUMENT, UNIT_S, 4, 4, FRAME_OPAQUE},
     {"del", SHAPE_DELETE, UNIT_S, 2, RESP_ARGUMENTS_MAX, 0},
     {"unlink", SHAPE_DELETE, UNIT_S, 2, RESP_ARGUMENTS_MAX, 0},
     {"expire", SHAPE_EXPIRE, UNIT_S, 3, 4, 0},
@@ -99,6 +104,7 @@ import_commands_deinit(struct import_commands *commands)
 {
 	resp_parser_deinit(&commands->parser);
 	import_rows_deinit(&commands->rows);
+	buffer_deinit(&commands->document);
 }
 
 int
@@ -191,6 +197,26 @@ take_options(const struct import_commands *commands, enum shape shape,
 	return STATUS_OK;
 }
 
+static enum status
+take_document(struct import_commands *commands, struct frame_request *out,
+    struct error *err)
+{
+	const struct slice *arguments = commands->parser.arguments;
+	struct buffer *value = &commands->document;
+
+	if (!slice_is_word(arguments[2], "$") &&
+	    !slice_is_word(arguments[2], "."))
+		return error_set(err, STATUS_INVALID,
+		    "this format takes JSON.SET only with the path $; --format "
+		    "aof applies any command");
+	buffer_clear(value, SIZE_MAX);
+	opaque_begin(value, (enum value_type)VALUE_JSON);
+	if (document_compact(arguments[3], value, err) != STATUS_OK)
+		return err->code;
+	out->value = buffer_slice(value);
+	return STATUS_OK;
+}
+
 /* The write of a command on one key, or of one key of several. */
 static enum status
 take_write(struct import_commands *commands, const struct command *command,
@@ -214,6 +240,8 @@ take_write(struct import_commands *commands, const struct command *command,
 	case SHAPE_SET_MANY:
 		out->value = arguments[at + 1];
 		return STATUS_OK;
+	case SHAPE_SET_DOCUMENT:
+		return take_document(commands, out, err);
 	case SHAPE_EXPIRE:
 		out->opcode = FRAME_OPCODE_EXPIRE;
 		if (take_time(commands, arguments[2], command->unit, out,

@@ -21,6 +21,7 @@ struct import_commands {
 	uint8_t database; /* as SELECT set it */
 	uint32_t next; /* argument of a command on several keys; 0: none */
 	size_t size; /* of that command */
+	struct buffer document; /* the value of the latest JSON.SET */
 	struct import_rows rows;
 };
 

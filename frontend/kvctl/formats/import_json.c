@@ -221,17 +221,48 @@ read_text(struct import_json *json, struct slice token, struct slice *out,
 	    : STATUS_OK;
 }
 
+static unsigned
+count_members(const struct import_json *json, enum import_field first,
+    enum import_field last)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < json->count; i += 2) {
+		enum import_field found = find_field(inside(json->tokens[i]));
+
+		count += found >= first && found <= last;
+	}
+	return count;
+}
+
 static bool
 has(const struct import_json *json, enum import_field first,
     enum import_field last)
 {
-	for (unsigned i = 0; i < json->count; i += 2) {
-		enum import_field found = find_field(inside(json->tokens[i]));
+	return count_members(json, first, last) > 0;
+}
 
-		if (found >= first && found <= last)
+/*
+ * Distinguishes an entry from a map of keys and values. A map may have a key
+ * such as "json", but its values are not nested.
+ */
+static bool
+is_entry(const struct import_json *json)
+{
+	enum value_type type;
+
+	for (unsigned i = 0; i < json->count; i += 2) {
+		struct slice name = inside(json->tokens[i]);
+		enum import_field field = import_field_find(name);
+
+		if (field >= IMPORT_VALUE && field <= IMPORT_ELEMENTS)
+			return true;
+		if (value_module_find(name, &type) &&
+		    (i + 1 == json->count ||
+			memchr("{[", json->tokens[i + 1].data[0], 2) != NULL))
 			return true;
 	}
-	return false;
+	return has(json, IMPORT_KEY, IMPORT_KEY_B64);
 }
 
 /* Returns true if the object has the elements of this type in base64. */
@@ -283,6 +314,10 @@ read_opaque(struct import_json *json, enum value_type type, struct slice token,
 {
 	struct buffer *value = &json->entry.value;
 
+	if (count_members(json, IMPORT_VALUE, IMPORT_ELEMENTS) > 1)
+		return error_set(err, STATUS_INVALID,
+		    "the entry has another value besides \"%s\"",
+		    value_module(type)->json_member);
 	buffer_clear(value, SIZE_MAX);
 	opaque_begin(value, type);
 	if (value_module(type)->read_json(token, value, err) != STATUS_OK)
@@ -498,8 +533,7 @@ take_object(struct import_json *json, struct import_text *text,
 		return import_cut(text, err);
 	if (found == IMPORT_WRONG || check_values(json, err) != STATUS_OK)
 		return pass_over_line(json, text);
-	if (!json->in_map && !has(json, IMPORT_KEY, IMPORT_KEY_B64) &&
-	    !has(json, IMPORT_VALUE, IMPORT_ELEMENTS)) {
+	if (!json->in_map && !is_entry(json)) {
 		found = is_long || json->count == 0
 		    ? IMPORT_NOTHING
 		    : refuse_row(json, text, size, err);
