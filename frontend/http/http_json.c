@@ -120,6 +120,11 @@ http_json_check_names(const json_t *object, const char *const *names,
 				break;
 		if (*each != NULL)
 			continue;
+		if (strcmp(name, "json") == 0)
+			return http_problem_set_field(problem, 400, "body",
+			    "HTTP cannot write a JSON document; use JSON.SET "
+			    "or "
+			    "kvctl import");
 		for (each = names; *each != NULL; each++)
 			size += (size_t)snprintf(known + size,
 			    size < sizeof(known) ? sizeof(known) - size : 0,

@@ -9,7 +9,8 @@ import {Confirmation, button, errorMessage, link, navigate, number, openDialog,
 	from "./forms.js";
 import {groupList, groupView} from "./group_view.js";
 import {EDIT_BYTES_MAX, FORMS, editRow, ttlField} from "./row_dialogs.js";
-import {changeString, changeTtl, deleteKey, parseEntry} from "./values.js";
+import {DOCUMENT, changeString, changeTtl, deleteKey, parseEntry}
+	from "./values.js";
 
 /**
  * @typedef {import("./api.js").Json} Json
@@ -52,11 +53,28 @@ function stringView({route: {db, key}, signal, reload}) {
 	return {elements: [body], load, action};
 }
 
+/**
+ * @param {View} view
+ * @returns {Content}
+ */
+function documentView({route: {db, key}, signal, reload}) {
+	const body = make("div");
+	async function load() {
+		const entry = parseEntry(await read(db, key, signal), Date.now());
+		if (entry?.type !== DOCUMENT)
+			return reload();
+		body.replaceChildren(showValue("Document", entry.rows[0][0]));
+	}
+	return {elements: [body], load};
+}
+
 /** @type {(view: View, type: string) => Content} */
 function contentOf(view, type) {
 	const {hasGroups, group} = view.route;
 	if (type === "string")
 		return stringView(view);
+	if (type === DOCUMENT)
+		return documentView(view);
 	if (type !== "stream" || !hasGroups)
 		return elementView(view, type);
 	return group === undefined ? groupList(view) : groupView(view, group);
@@ -74,7 +92,7 @@ function streamTabs(route, head) {
 
 /** @type {(head: Json) => string} */
 const summarize = (head) => [head.type,
-	...head.type === "string" ? []
+	...head.type === "string" || head.type === DOCUMENT ? []
 		: [plural(head.count, FORMS[head.type].noun)],
 	bytes(head.bytes),
 	head.deadlineMs ? "expires in " + timeLeft(head.deadlineMs) : "no expiry",

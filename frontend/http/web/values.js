@@ -1,6 +1,7 @@
 // Values of all types as rows of bytes, and the writes to a whole key.
 //
 //   string     one row: [value]
+//   ReJSON-RL  one row: [text of the document]
 //   hash       [field, value]
 //   list, set  [element]
 //   zset       [member, score]
@@ -21,6 +22,8 @@ import {fromText} from "./bytes.js";
  */
 
 export const TYPES = ["string", "hash", "list", "set", "zset", "stream"];
+/** The console shows values of this type, but does not write them. */
+export const DOCUMENT = "ReJSON-RL";
 
 /**
  * JavaScript sorts the members of an object whose names are numbers, but the
@@ -30,9 +33,42 @@ export const TYPES = ["string", "hash", "list", "set", "zset", "stream"];
 const NUMERIC_NAME = /([{,]")(\d+":)/g;
 const NAME_PREFIX = "\udc00";
 
-/** @type {(text: string) => Json} */
-export const parseJson = (text) =>
-	JSON.parse(text.replace(NUMERIC_NAME, "$1" + NAME_PREFIX + "$2"));
+/**
+ * Returns the text of the member "json" in the objects at a depth, or "".
+ * @param {string} text valid JSON without white space
+ * @param {number} wanted
+ */
+function documentText(text, wanted) {
+	const name = '"json":';
+	let start = 0;
+	for (let at = 0, depth = 0; at < text.length; at++) {
+		if (start > 0 && depth === wanted && ",}".includes(text[at]))
+			return text.slice(start, at);
+		if (depth === wanted && text.startsWith(name, at))
+			start = at + name.length;
+		depth += Number("[{".includes(text[at])) -
+			Number("]}".includes(text[at]));
+		if (text[at] === '"')
+			while (text[++at] !== '"')
+				at += Number(text[at] === "\\");
+	}
+	return "";
+}
+
+/**
+ * Parses a change, or the response to a read of one key. A document stays text,
+ * because JavaScript would round its numbers and reorder its members.
+ * @param {string} text
+ * @returns {Json}
+ */
+export function parseJson(text) {
+	const json =
+		JSON.parse(text.replace(NUMERIC_NAME, "$1" + NAME_PREFIX + "$2"));
+	const entry = json.results?.[0] ?? json;
+	if ("json" in entry)
+		entry.json = documentText(text, entry === json ? 1 : 3);
+	return json;
+}
 
 /** @type {(object: Json) => [string, any][]} */
 const membersOf = (object) => Object.entries(object).map(([name, value]) =>
@@ -72,6 +108,9 @@ function decodeRows(type, value, decode) {
 export function decodeEntry(json, nowMs) {
 	const {etag, ttl} = json;
 	const deadlineMs = ttl === undefined ? undefined : nowMs + ttl * 1000;
+	if ("json" in json)
+		return {type: DOCUMENT, rows: [[fromText(json.json)]], etag,
+			deadlineMs};
 	for (const type of TYPES) {
 		const name = type === "string" ? "value" : type;
 		const value = json[name] ?? json[name + "_b64"];
