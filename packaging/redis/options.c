@@ -2,6 +2,7 @@
 
 #include <fnmatch.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "common/base/text.h"
 
@@ -40,7 +41,8 @@ static const struct redis_option options[] = {
 	"to deny commands, set REDIS_DISABLE_COMMANDS, or set a password and "
 	"run 'ACL SETUSER default -COMMAND'",
 	NULL},
-    {"loadmodule", OPTION_REFUSED, "modules are not supported", NULL},
+    {"loadmodule", OPTION_REFUSED,
+	"modules are not supported, except that JSON is built in", NULL},
 
     {.kind = OPTION_IGNORED,
 	.patterns = "appendfsync",
@@ -96,4 +98,16 @@ options_find(const char *name)
 		}
 	}
 	return NULL;
+}
+
+bool
+options_is_json_module(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	struct slice name = slice_of_string(slash != NULL ? slash + 1 : path);
+
+	/* Redis has rejson.so or librejson.so, and Valkey libjson.so. */
+	(void)text_take(&name, "lib");
+	(void)text_take(&name, "re");
+	return slice_equal(name, slice_of_string("json.so"));
 }

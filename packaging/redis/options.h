@@ -4,6 +4,8 @@
 #ifndef PACKAGING_REDIS_OPTIONS_H
 #define PACKAGING_REDIS_OPTIONS_H
 
+#include <stdbool.h>
+
 enum option_kind {
 	OPTION_TRANSLATED, /* has one word, and an equivalent */
 	OPTION_IGNORED,
@@ -20,5 +22,8 @@ struct redis_option {
 
 /* Returns NULL if neither Redis nor Valkey has such an option. */
 const struct redis_option *options_find(const char *name);
+
+/* Returns true if `loadmodule` with this path asks for what is built in. */
+bool options_is_json_module(const char *path);
 
 #endif

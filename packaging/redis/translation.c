@@ -24,6 +24,15 @@ struct translator {
 	struct error failure;
 };
 
+/* Such a directive has no effect, and must not hide another `loadmodule`. */
+static bool
+loads_json(const struct directive *directive)
+{
+	return strcmp(directive->name, "loadmodule") == 0 &&
+	    directive->word_count > 0 &&
+	    options_is_json_module((const char *)directive->words.data);
+}
+
 static const struct directive *
 find_last(const struct directives *directives, const char *name)
 {
@@ -31,7 +40,8 @@ find_last(const struct directives *directives, const char *name)
 	const struct directive *directive;
 
 	TAILQ_FOREACH(directive, &directives->list, link)
-		if (strcmp(directive->name, name) == 0)
+		if (strcmp(directive->name, name) == 0 &&
+		    !loads_json(directive))
 			last = directive;
 	return last;
 }
