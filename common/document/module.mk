@@ -1,5 +1,7 @@
 $(call library,common/document,\
+    document_cbor.c document_float.c \
     document_compact.c document_compare.c document_edit.c document_names.c \
     document_number.c document_path.c document_print.c document_select.c \
     document_value.c,common/base common/codec,-lm)
-$(call unit_tests,common/document,test_document_compact test_document_path)
+$(call unit_tests,common/document,\
+    test_document_cbor test_document_compact test_document_path)

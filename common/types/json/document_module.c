@@ -1,8 +1,10 @@
 /* The table of JSON documents, whose payload is stored text. */
+#include "common/document/document_cbor.h"
 #include "common/document/document_compact.h"
 #include "common/types/value_module.h"
 
 #define RDB_ENCODING_TEXT 3
+#define RDB_ENCODING_CBOR 4
 
 static enum status
 check(struct slice payload, struct error *err)
@@ -23,6 +25,8 @@ static enum status
 read_rdb(unsigned encoding, struct slice saved, struct buffer *payload,
     struct error *err)
 {
+	if (encoding == RDB_ENCODING_CBOR)
+		return document_cbor_convert(saved, payload, err);
 	return document_compact(saved, payload, err);
 }
 
@@ -34,6 +38,6 @@ const struct value_module document_module = {
     .append_json = buffer_append_slice,
     .read_json = document_compact,
     .rdb_encoding = RDB_ENCODING_TEXT,
-    .rdb_encoding_max = RDB_ENCODING_TEXT,
+    .rdb_encoding_max = RDB_ENCODING_CBOR,
     .read_rdb = read_rdb,
 };
