@@ -195,6 +195,9 @@ note_requirements(const struct export_writer *writer)
 		    rdb->version == RDB_VERSION_7_2
 			? "7.2 or later, for its consumer groups"
 			: "7.4 or later, for the deadlines of hash fields");
+	if (writer->has_documents)
+		import_print(
+		    "note: the file needs the JSON module, for its documents");
 }
 
 /* Ends an export whose failure was reported with that exit code. */

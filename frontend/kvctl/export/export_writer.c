@@ -97,6 +97,7 @@ add_value(struct export_writer *writer, const struct frame_export_item *item,
 	if (!value_is_known((enum value_type)item->type, item->value))
 		return refuse_type(item, err);
 	writer->progress.keys++;
+	writer->has_documents |= item->type == VALUE_JSON;
 	if (writer->is_rdb)
 		return export_rdb_add_value(
 		    &writer->rdb, item, &writer->output, err);

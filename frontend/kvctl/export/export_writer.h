@@ -24,6 +24,7 @@ struct export_writer {
 	struct buffer output; /* not written yet */
 	struct progress progress;
 	bool is_unwritable;
+	bool has_documents;
 	/* The last LARGE item, whose key is a copy. */
 	struct frame_export_item large;
 	struct buffer large_key;

@@ -65,6 +65,9 @@ read_kinds(struct redis_client *source, struct compared_key *keys, size_t count,
 			return err->code;
 		if (reply->type == REDIS_REPLY_INTEGER)
 			keys[i].bytes = (uint64_t)reply->integer;
+		/* A document has no pieces, so a large one fills a chunk. */
+		if (keys[i].kind == KIND_JSON && keys[i].bytes > CHUNK_BYTES)
+			keys[i].bytes = CHUNK_BYTES;
 	}
 	return STATUS_OK;
 }

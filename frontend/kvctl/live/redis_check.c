@@ -3,6 +3,7 @@
 #include "common/base/text.h"
 #include "common/os/file_system.h"
 #include "frontend/access/command_set.h"
+#include "frontend/kvctl/formats/import_commands.h"
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/loader/import_run.h"
@@ -23,7 +24,7 @@
 static bool
 is_unsupported(struct slice name)
 {
-	return (unsigned)command_set_find(name) >= command_set_served() &&
+	return (unsigned)import_command_find(name) >= command_set_served() &&
 	    !command_names_have("psync", name);
 }
 

@@ -101,7 +101,7 @@ key_range_share(
 		return KEYS_ALL;
 	if (!has_inside)
 		return KEYS_NONE;
-	if (!command_names_have("DEL UNLINK MSET", words[0]))
+	if (!command_names_have("DEL UNLINK MSET JSON.MSET", words[0]))
 		return KEYS_MIXED;
 	*word_count =
 	    1 + key_range_keep(range, words + 1, count - 1, keys.step);

@@ -5,6 +5,7 @@ $(call library,frontend/kvctl/migration,\
     command_batch.c\
     deadline.c\
     deadline_pass.c\
+    document_digest.c\
     export_progress.c\
     function_libraries.c\
     import_mark.c\
@@ -36,7 +37,7 @@ $(call library,frontend/kvctl/migration,\
     target_stream.c\
     value_digest.c\
     write_gate.c,\
-    common/base common/codec common/os common/shard common/tls common/types frontend/protocol frontend/client frontend/redis/protocol frontend/redis/table,)
+    common/base common/codec common/document common/os common/shard common/tls common/types frontend/protocol frontend/client frontend/redis/protocol frontend/redis/table,)
 $(call unit_tests,frontend/kvctl/migration,\
     test_backoff\
     test_change_set\

@@ -277,6 +277,11 @@ put_value(struct redis_export *export, const struct changed_key *key,
 		    slice_of_string(TARGET_LACKS_FIELD_EXPIRY));
 		return;
 	}
+	if (entry->type == VALUE_JSON && !export->target.has_json) {
+		redis_export_refuse(export, database, key->key,
+		    slice_of_string("the server lacks the JSON module"));
+		return;
+	}
 	redis_target_put(&export->target, key->key,
 	    (enum value_type)entry->type, entry->value, entry->ttl_ms);
 	export->figures.written++;

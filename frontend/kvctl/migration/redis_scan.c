@@ -3,11 +3,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
+#include "common/types/opaque.h"
+#include "common/types/value_module.h"
 #include "frontend/kvctl/migration/backoff.h"
 #include "frontend/kvctl/migration/cluster_layout.h"
 #include "frontend/kvctl/migration/function_libraries.h"
@@ -18,6 +21,7 @@
 #include "frontend/protocol/frame_request.h"
 #include "frontend/redis/protocol/function_dump.h"
 #include "frontend/redis/protocol/rdb_file.h"
+#include "frontend/redis/protocol/resp_dump.h"
 
 /* From this version on the format is Valkey's own; before that it shared it. */
 #define RDB_VALKEY 80
@@ -45,6 +49,7 @@ struct scan {
 	char run_id[RUN_ID_BYTES];
 	struct file *file;
 	struct buffer output; /* the next bytes of the file */
+	struct buffer undumped; /* the keys of a round that have no DUMP */
 	uint32_t version; /* of the RDB format, the highest one */
 	uint32_t depth;
 	uint64_t libraries; /* of functions, on the server */
@@ -95,13 +100,72 @@ receive_dump(struct scan *scan, struct slice key,
 		return STATUS_OK;
 	if (*out == NULL || strstr(err->text, "object type") == NULL)
 		return err->code;
+	frame_list_add_key(&scan->undumped, key);
+	return STATUS_OK;
+}
+
+static enum status
+leave_out(const struct scan *scan, struct slice key, struct error *err)
+{
 	if (scan->options->on_left_out == NULL)
-		return error_wrap(err,
-		    "the source cannot DUMP the key %.*s (--skip DUMP "
-		    "continues without such keys)",
+		return error_set(err, STATUS_INVALID,
+		    "the source cannot DUMP the key %.*s, because of its type "
+		    "(--skip DUMP continues without such keys)",
 		    TEXT_SHOWN(key, 60));
 	scan->options->on_left_out(key);
 	return STATUS_OK;
+}
+
+/* The text is checked when the file is imported. */
+static enum status
+add_document(struct scan *scan, struct slice key, int64_t ttl_ms,
+    struct slice text, struct error *err)
+{
+	const enum value_type type = (enum value_type)VALUE_JSON;
+	struct buffer value = {0};
+	struct buffer dump = {0};
+	enum status status;
+
+	opaque_begin(&value, type);
+	buffer_append_slice(&value, text);
+	CHECK(resp_dump_encode(RDB_SHARED, type, buffer_slice(&value), &dump));
+	status = add_entry(scan, key, ttl_ms, buffer_slice(&dump), err);
+	buffer_deinit(&value);
+	buffer_deinit(&dump);
+	return status;
+}
+
+/* Copies the documents among the keys without a DUMP, and adds to *bytes. */
+static enum status
+copy_documents(struct scan *scan, uint64_t *bytes, struct error *err)
+{
+	struct slice keys = buffer_slice(&scan->undumped);
+	const struct redis_reply *reply;
+	enum status status = STATUS_OK;
+	struct slice key;
+
+	for (struct slice rest = keys; frame_list_next_key(&rest, &key);) {
+		redis_client_send_on(scan->client, key, "PTTL @");
+		redis_client_send_on(scan->client, key, "JSON.GET @");
+	}
+	while (status == STATUS_OK && frame_list_next_key(&keys, &key)) {
+		int64_t ttl_ms;
+
+		if (redis_server_receive(scan->client, &reply, err) !=
+		    STATUS_OK)
+			return err->code;
+		ttl_ms = reply->integer;
+		if (redis_client_receive(scan->client, &reply, err) !=
+		    STATUS_OK)
+			return err->code;
+		*bytes += reply->text.size;
+		if (reply->type == REDIS_REPLY_ERROR)
+			status = leave_out(scan, key, err);
+		else if (reply->type == REDIS_REPLY_TEXT)
+			status =
+			    add_document(scan, key, ttl_ms, reply->text, err);
+	}
+	return status;
 }
 
 /* Takes the keys of a page off the list, many at a time. */
@@ -116,6 +180,7 @@ copy_page(struct scan *scan, struct slice keys, struct error *err)
 		uint32_t count = 0;
 		uint64_t bytes = 0;
 
+		buffer_clear(&scan->undumped, SIZE_MAX);
 		while (
 		    count < scan->depth && frame_list_next_key(&keys, &key)) {
 			redis_client_send_on(scan->client, key, "PTTL @");
@@ -141,6 +206,8 @@ copy_page(struct scan *scan, struct slice keys, struct error *err)
 			    STATUS_OK)
 				return err->code;
 		}
+		if (copy_documents(scan, &bytes, err) != STATUS_OK)
+			return err->code;
 		if (bytes > ROUND_BYTES)
 			scan->depth = (scan->depth + 1) / 2;
 		else if (scan->depth < DEPTH_MAX)
@@ -351,5 +418,6 @@ redis_scan_copy(const struct redis_scan_options *options,
 	redis_client_close(scan.client);
 	file_close(scan.file);
 	buffer_deinit(&scan.output);
+	buffer_deinit(&scan.undumped);
 	return status;
 }

@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/command/limits.h"
+#include "common/document/document_compact.h"
 #include "common/types/hash_fields.h"
 #include "common/types/packed.h"
 #include "frontend/kvctl/migration/redis_client.h"
@@ -20,6 +21,9 @@
 
 /* The queued bytes that are worth a system call. */
 #define PUSH_BYTES (256u << 10)
+
+/* Their replies wait in the memory of the server. */
+#define DOCUMENTS_AT_ONCE 16
 
 /* Redis refuses a later deadline for a field. It is in the year 4199. */
 #define TARGET_FIELD_DEADLINE_MS_MAX ((UINT64_C(1) << 46) - 1)
@@ -60,6 +64,11 @@ redis_target_open(struct redis_target *target,
 	if (redis_client_receive(target->client, &reply, err) != STATUS_OK)
 		return err->code;
 	target->expires_fields =
+	    !slice_starts_with(reply->text, slice_of_string("ERR unknown"));
+	redis_client_send_line(target->client, "JSON.GET");
+	if (redis_client_receive(target->client, &reply, err) != STATUS_OK)
+		return err->code;
+	target->has_json =
 	    !slice_starts_with(reply->text, slice_of_string("ERR unknown"));
 	return STATUS_OK;
 }
@@ -306,12 +315,39 @@ redis_target_write_mark(
 
 /* Keys */
 
+/* Takes a few keys off `documents`, and lists those that a node could store. */
+static enum status
+find_movable_documents(struct redis_target *target, struct slice *documents,
+    struct buffer *movable, struct error *err)
+{
+	const struct redis_reply *reply;
+	struct slice asked = *documents;
+	struct error ignored;
+	struct slice key;
+
+	for (int i = 0;
+	     i < DOCUMENTS_AT_ONCE && frame_list_next_key(documents, &key); i++)
+		redis_client_send_on(target->client, key, "JSON.GET @");
+	asked.size -= documents->size;
+	while (frame_list_next_key(&asked, &key)) {
+		if (redis_server_receive(target->client, &reply, err) !=
+		    STATUS_OK)
+			return err->code;
+		buffer_clear(&target->dump, PUSH_BYTES);
+		if (document_compact(reply->text, &target->dump, &ignored) ==
+		    STATUS_OK)
+			frame_list_add_key(movable, key);
+	}
+	return STATUS_OK;
+}
+
 enum status
 redis_target_delete_movable(struct redis_target *target, struct slice keys,
     uint64_t *count, struct error *err)
 {
 	const struct redis_reply *reply;
 	struct buffer movable = {0};
+	struct buffer documents = {0};
 	enum status status = STATUS_OK;
 	struct slice key;
 
@@ -328,8 +364,13 @@ redis_target_delete_movable(struct redis_target *target, struct slice keys,
 		status = redis_client_receive(target->client, &reply, err);
 		if (status == STATUS_OK && kind != KIND_NONE &&
 		    kind != KIND_OTHER && reply->integer <= VALUE_BYTES_MAX)
-			frame_list_add_key(&movable, key);
+			frame_list_add_key(
+			    kind == KIND_JSON ? &documents : &movable, key);
 	}
+	for (keys = buffer_slice(&documents);
+	     status == STATUS_OK && keys.size > 0;)
+		status = find_movable_documents(target, &keys, &movable, err);
+	buffer_deinit(&documents);
 	for (keys = buffer_slice(&movable); frame_list_next_key(&keys, &key);
 	     ++*count)
 		redis_target_delete(target, key);

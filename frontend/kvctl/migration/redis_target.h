@@ -38,6 +38,7 @@ struct redis_target {
 	struct redis_client *client; /* NULL: closed */
 	char replication_id[REPLICATION_ID_BYTES + 1];
 	bool has_absttl; /* an option of RESTORE since Redis 5 */
+	bool has_json;
 	bool expires_fields; /* otherwise a hash must have no field deadlines */
 	uint8_t rdb_version; /* the newest that dumps may have */
 	unsigned database; /* the selected one */
@@ -106,7 +107,7 @@ enum status redis_target_write_mark(struct redis_target *target,
 
 /*
  * Queues the deletion of a list of keys, and adds their number to *count. Keeps
- * the keys that no node can store, such as those of modules.
+ * the keys that no node can store, such as those of unknown modules.
  */
 enum status redis_target_delete_movable(struct redis_target *target,
     struct slice keys, uint64_t *count, struct error *err) MUST_CHECK;

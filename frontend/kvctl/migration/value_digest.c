@@ -8,6 +8,7 @@
 #include "common/types/hash_fields.h"
 #include "common/types/hyperloglog.h"
 #include "frontend/kvctl/migration/deadline.h"
+#include "frontend/kvctl/migration/document_digest.h"
 #include "frontend/redis/protocol/resp_dump.h"
 
 /* Holds any score that a server prints. */
@@ -27,6 +28,7 @@ static const struct {
     [KIND_STREAM] = {"stream",
 	{"XLEN @", "XINFO GROUPS @", "XRANGE @ - +",
 	    "XINFO STREAM @ FULL COUNT 0"}},
+    [KIND_JSON] = {"ReJSON-RL", {"JSON.GET @"}},
     [KIND_OTHER] = {"other", {"EXISTS @"}},
 };
 
@@ -181,6 +183,11 @@ value_digest(enum value_kind kind, enum value_read read,
 {
 	if (kind == KIND_STRING)
 		return digest_string(reply);
+	if (kind == KIND_JSON && reply->type == REDIS_REPLY_TEXT)
+		return document_digest(reply->text);
+	/* Servers have different errors for a key whose type has changed. */
+	if (kind == KIND_JSON)
+		return reply->type;
 	if (kind == KIND_HASH && read == READ_ALL)
 		return digest_hash_dump(reply, is_held);
 	if (kind != KIND_STREAM || reply->type != REDIS_REPLY_ARRAY)

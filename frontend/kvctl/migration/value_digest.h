@@ -5,6 +5,7 @@
  * HyperLogLog, and the digits of a score. Of a consumer group it covers the
  * name, the last delivered id, and the pending entries with their owners. A
  * source does not replicate all changes of times, counters and idle consumers.
+ * For documents, see document_digest.h.
  */
 #ifndef FRONTEND_KVCTL_MIGRATION_VALUE_DIGEST_H
 #define FRONTEND_KVCTL_MIGRATION_VALUE_DIGEST_H
@@ -24,7 +25,8 @@ enum value_kind {
 	KIND_ZSET,
 	KIND_HASH,
 	KIND_STREAM,
-	KIND_OTHER, /* a module's */
+	KIND_JSON,
+	KIND_OTHER, /* another module's */
 	KIND_COUNT,
 };
 

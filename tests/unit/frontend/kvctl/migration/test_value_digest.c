@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "frontend/kvctl/migration/document_digest.h"
 #include "frontend/kvctl/migration/import_mark.h"
 #include "frontend/kvctl/migration/value_digest.h"
 #include "tests/support/suite.h"
@@ -43,7 +44,7 @@ the_order_counts_where_there_is_one(void)
 	CU_ASSERT_EQUAL(digest_of(KIND_ZSET, "*2\r\n$1\r\na\r\n$2\r\n-0\r\n"),
 	    digest_of(KIND_ZSET, "*2\r\n$1\r\na\r\n$1\r\n0\r\n"));
 	CU_ASSERT_EQUAL(
-	    value_kind_of(slice_of_string("ReJSON-RL")), KIND_OTHER);
+	    value_kind_of(slice_of_string("MBbloom--")), KIND_OTHER);
 }
 
 static void
@@ -59,6 +60,37 @@ only_scores_are_compared_as_numbers(void)
 		KIND_ZSET, "*2\r\n$1\r\na\r\n$19\r\n0.10000000000000002\r\n"));
 	CU_ASSERT_NOT_EQUAL(digest_of(KIND_STRING, "$2\r\n-0\r\n"),
 	    digest_of(KIND_STRING, "$1\r\n0\r\n"));
+}
+
+static void
+documents_are_compared_as_values(void)
+{
+	static const struct {
+		const char *first;
+		const char *second;
+		bool is_equal;
+	} rows[] = {
+	    {"{\"a\":1, \"\\u0062\":[]}", "{\"b\":[],\"a\":1}", true},
+	    {"[1e2,-0,1.50,3]", "[100.0,0.0,1.5,3.0]", true},
+	    {"[0.10000000149011612]", "[0.1]", true},
+	    {"100000000000000000001", "1e20", true},
+	    {"18446744073709551615", "18446744073709551614", false},
+	    {"-9007199254740993", "-9007199254740992", false},
+	    {"1.000001", "1.000002", false},
+	    {"1e300", "2e300", false},
+	    {"{\"a\":1,\"b\":2}", "{\"a\":2,\"b\":1}", false},
+	    {"[1,2]", "[2,1]", false},
+	    {"[[1],2]", "[[1,2]]", false},
+	    {"[]", "{}", false},
+	    {"\"1\"", "1", false},
+	    {"[1", "[2", false},
+	};
+
+	for (size_t i = 0; i < SUITE_COUNT(rows); i++)
+		CU_ASSERT_EQUAL(
+		    document_digest(slice_of_string(rows[i].first)) ==
+			document_digest(slice_of_string(rows[i].second)),
+		    rows[i].is_equal);
 }
 
 static void
@@ -107,6 +139,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(the_order_counts_where_there_is_one),
 	    SUITE_CASE(only_scores_are_compared_as_numbers),
+	    SUITE_CASE(documents_are_compared_as_values),
 	    SUITE_CASE(a_mark_says_what_was_written),
 	};
 
