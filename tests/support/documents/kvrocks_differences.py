@@ -1,11 +1,13 @@
 """The commands that are not compared with Kvrocks 2.14, because it differs from
-Redis. Each rule looks only at the command and the documents before it, never at
-a server's reply. The comparison with the model covers all these commands."""
+Redis, or from a choice that docs/json.md lists. Each rule looks only at the
+command and the documents before it, never at a server's reply. The comparison
+with the model covers all these commands."""
 
 from collections.abc import Iterator
 from typing import Any
 
 from support.documents.generator import WRITES, key_of, name_of, paths_of
+from support.documents.model import Documents
 from support.documents.paths import ORDERS, Path, follow, values_of
 from support.documents.values import (
     NUMBERS, are_equal, children, outermost, parse, type_of)
@@ -75,9 +77,9 @@ def in_write(command: tuple, root: Any) -> Iterator[str]:
     if name == "MERGE" and command[3] == "null" and path.steps:
         yield "MERGE of null deletes the match"
     if name == "ARRINSERT" and any(
-            isinstance(value, list) and
-            not -len(value) <= command[3] < len(value) for _, value in matches):
-        yield "ARRINSERT at or beyond the end replies null"
+            isinstance(value, list) and abs(command[3]) > len(value)
+            for _, value in matches):
+        yield "ARRINSERT out of bounds replies null"
 
 
 def in_search(command: tuple, root: Any) -> Iterator[str]:
@@ -86,7 +88,7 @@ def in_search(command: tuple, root: Any) -> Iterator[str]:
         if not isinstance(array, list):
             continue
         if not array[start:end or None]:
-            yield "ARRINDEX searches outside an empty range"
+            yield "ARRINDEX of an empty range can crash the server"
         if any(are_equal(item, wanted) != are_equal(item, wanted, True)
                for item in array):
             yield "ARRINDEX takes 1 for 1.0"
@@ -96,11 +98,12 @@ def differences(command: tuple, roots: dict) -> Iterator[str]:
     """Yields what Kvrocks would do differently."""
     name = name_of(command)
     if name == "MSET":
-        keys = command[1::3]
-        if len(set(keys)) < len(keys):
-            yield "MSET of one key twice"
+        model = Documents()
+        model.roots = roots
         for at in range(1, len(command), 3):
-            yield from differences(("JSON.SET", *command[at:at + 3]), roots)
+            item = ("JSON.SET", *command[at:at + 3])
+            yield from differences(item, model.roots)
+            model.apply(item)
         return
     for key in command[1:-1] if name == "MGET" else [key_of(command)]:
         if key not in roots:
