@@ -89,7 +89,8 @@ def in_search(command: tuple, root: Any) -> Iterator[str]:
             continue
         if not array[start:end or None]:
             yield "ARRINDEX of an empty range can crash the server"
-        if any(are_equal(item, wanted) != are_equal(item, wanted, True)
+        if any(item == wanted and not are_equal(item, wanted, True) and
+               "boolean" not in (type_of(item), type_of(wanted))
                for item in array):
             yield "ARRINDEX takes 1 for 1.0"
 
