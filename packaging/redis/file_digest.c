@@ -20,6 +20,7 @@ struct reader {
 	uint64_t now_ms; /* 0, except in a comparison */
 	struct rdb_file rdb;
 	struct buffer bytes;
+	uint64_t older_difference; /* from `sum` to `older_sum` */
 };
 
 static enum status
@@ -55,10 +56,6 @@ add_string(struct reader *reader, uint64_t seed, uint64_t *sum)
 	if (!rdb_value_next(&file->value, &file->rdb, 0, &reader->bytes))
 		return false;
 	text = buffer_slice(&reader->bytes);
-	if (file->value.refusal.code != STATUS_OK) {
-		*sum += mix_number(rdb_file_offset(file) - file->offset, seed);
-		return true;
-	}
 	if (reader->now_ms > 0 &&
 	    slice_starts_with(text, slice_of_string("HYLL")))
 		text = SLICE_EMPTY;
@@ -90,6 +87,28 @@ add_elements(struct reader *reader, uint64_t seed, uint64_t *sum)
 	}
 }
 
+/* Stands for a value that was skipped. */
+static uint64_t
+mix_size(const struct rdb_file *file, uint64_t seed)
+{
+	return mix_number(rdb_file_offset(file) - file->offset, seed);
+}
+
+static bool
+add_document(struct reader *reader, uint64_t seed, uint64_t *sum)
+{
+	const struct rdb_file *file = &reader->rdb;
+	uint64_t digest = 0;
+
+	if (!add_string(reader, mix_number(file->value.type, seed), &digest))
+		return false;
+	if (file->value.refusal.code != STATUS_OK)
+		digest = mix_size(file, seed);
+	*sum += digest;
+	reader->older_difference += mix_size(file, seed) - digest;
+	return true;
+}
+
 /* Adds the current key or library. Returns false if it is malformed. */
 static bool
 add_item(struct reader *reader, uint64_t *sum)
@@ -107,9 +126,11 @@ add_item(struct reader *reader, uint64_t *sum)
 	if (reader->now_ms == 0)
 		seed = mix_number(file->deadline_ms, seed);
 	if (file->module[0] != '\0') {
-		*sum += mix_number(rdb_file_offset(file) - file->offset, seed);
+		*sum += mix_size(file, seed);
 		return true;
 	}
+	if (value_type_is_opaque(file->value.type))
+		return add_document(reader, seed, sum);
 	seed = mix_number(file->value.type, seed);
 	/* A stream also exists without entries. */
 	if (file->value.type == VALUE_STREAM)
@@ -135,6 +156,7 @@ add_rdb_part(struct reader *reader, struct file_digest *out)
 	if (found != RDB_END)
 		return 0;
 	out->sum = sum;
+	out->older_sum = sum + reader->older_difference;
 	out->created_s = file->created_s > 0 && file->created_s < UINT32_MAX
 	    ? file->created_s
 	    : 0;
@@ -156,8 +178,11 @@ add_all(struct reader *reader, struct file_digest *out, struct error *err)
 		if (read_bytes(reader, chunk, CHUNK_BYTES, &got, err) !=
 		    STATUS_OK)
 			return err->code;
-		if (got > 0)
-			out->sum = checksum64(slice_of(chunk, got), out->sum);
+		if (got == 0)
+			break;
+		out->sum = checksum64(slice_of(chunk, got), out->sum);
+		out->older_sum =
+		    checksum64(slice_of(chunk, got), out->older_sum);
 	}
 	out->is_rdb = rdb_bytes > 0 && reader->offset == rdb_bytes;
 	out->is_export = out->is_rdb && buffer_size(&reader->rdb.writer) == 0 &&

@@ -20,6 +20,8 @@
 
 struct file_digest {
 	uint64_t sum; /* 0 for an empty file */
+	/* As recorded before 0.6.0, when a document counted by its size. */
+	uint64_t older_sum;
 	int64_t created_s; /* when Redis began its RDB part; 0: unknown */
 	bool is_rdb; /* a whole RDB file, with no commands after it */
 	bool is_export; /* and by kvstore, not by Redis */

@@ -60,9 +60,11 @@ add_contents(struct survey *survey, const char *path, const struct stat *info,
 	    file_digest_read(path, &digest, &err) != STATUS_OK) {
 		if (err.code == STATUS_SHUTDOWN)
 			error_copy(&survey->failure, &err);
-		digest = (struct file_digest){.sum = make_stamp(info)};
+		digest = (struct file_digest){
+		    .sum = make_stamp(info), .older_sum = make_stamp(info)};
 	}
 	source->digest += digest.sum;
+	source->older_digest += digest.older_sum;
 	source->is_own &= digest.sum == 0 || is_own_export(survey, &digest);
 	created_ns = digest.created_s * NS_PER_SECOND;
 	if (created_ns <= source->created_ns)
@@ -112,7 +114,8 @@ add_aof(struct survey *survey, const struct translation *translation,
 		/* An unreadable directory must not pass for an empty one. */
 		if (stat(directory, &info) == 0 && S_ISDIR(info.st_mode)) {
 			aof->path = directory;
-			aof->digest = aof->stamp = make_stamp(&info);
+			aof->digest = aof->older_digest = aof->stamp =
+			    make_stamp(&info);
 			aof->modified_ns = redis_files_time_ns(info.st_mtim);
 			aof->is_own = false;
 		}

@@ -32,6 +32,7 @@ struct source {
 
 	/* Set by redis_files_read(). */
 	uint64_t digest;
+	uint64_t older_digest; /* by file_digest.older_sum */
 	int64_t created_ns; /* as stated in the newest RDB part; 0: unknown */
 	/* The modification time of an RDB file that contradicts it; or 0. */
 	int64_t copied_ns;

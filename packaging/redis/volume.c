@@ -262,7 +262,8 @@ has_new_data(
 	if (!record->is_stored)
 		return (kind == SOURCE_RDB ? get_rdb_time_ns(source)
 					   : source->modified_ns) > created_ns;
-	if (source->digest != record->sources[kind].digest)
+	if (source->digest != record->sources[kind].digest &&
+	    source->older_digest != record->sources[kind].digest)
 		return true;
 	if (source->stamp == record->sources[kind].stamp)
 		return false;

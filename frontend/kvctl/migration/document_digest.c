@@ -8,6 +8,9 @@
 #include "common/document/document_number.h"
 #include "common/document/document_value.h"
 
+/* About ten digits, so that a misread last bit rarely changes the digest. */
+#define MEMBER_BITS 34
+
 static bool
 fits_64_bits(struct slice integer)
 {
@@ -18,20 +21,20 @@ fits_64_bits(struct slice integer)
 }
 
 static uint64_t
-digest_number(struct slice text, uint64_t seed)
+digest_number(struct slice text, int bits, uint64_t seed)
 {
 	int exponent;
-	float fraction = (float)frexp(document_to_double(text), &exponent);
-	double rounded = fraction == 0 ? 0 : ldexp(fraction, exponent);
+	double whole =
+	    rint(ldexp(frexp(document_to_double(text), &exponent), bits));
+	double rounded = whole == 0 ? 0 : ldexp(whole, exponent - bits);
 
-	if (exponent > FLT_MANT_DIG && document_is_integer(text) &&
-	    fits_64_bits(text))
+	if (exponent > bits && document_is_integer(text) && fits_64_bits(text))
 		return checksum64(text, seed);
 	return checksum64(slice_of(&rounded, sizeof(rounded)), seed);
 }
 
 static uint64_t
-digest_value(struct slice value, uint64_t seed)
+digest_value(struct slice value, int bits, uint64_t seed)
 {
 	enum document_kind kind = document_kind(value);
 	struct document_cursor items = document_items(value);
@@ -39,14 +42,15 @@ digest_value(struct slice value, uint64_t seed)
 	uint64_t digest = kind;
 
 	if (kind == DOCUMENT_NUMBER)
-		return digest_number(value, seed);
+		return digest_number(value, bits, seed);
 	if ((kind & DOCUMENT_CONTAINER) == 0)
 		return checksum64(value, seed);
 	while (document_next(&items, &item))
 		if (kind == DOCUMENT_OBJECT)
-			digest += digest_value(item.value, hash64(item.name));
+			digest += digest_value(
+			    item.value, MEMBER_BITS, hash64(item.name));
 		else
-			digest = digest_value(item.value, digest);
+			digest = digest_value(item.value, FLT_MANT_DIG, digest);
 	return checksum64(slice_of(&digest, sizeof(digest)), seed);
 }
 
@@ -56,7 +60,7 @@ document_digest(struct slice text)
 	struct buffer stored = {0};
 	struct error ignored;
 	uint64_t digest = document_compact(text, &stored, &ignored) == STATUS_OK
-	    ? digest_value(buffer_slice(&stored), 0)
+	    ? digest_value(buffer_slice(&stored), MEMBER_BITS, 0)
 	    : hash64(text);
 
 	buffer_deinit(&stored);

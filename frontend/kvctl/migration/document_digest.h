@@ -3,8 +3,8 @@
  *
  * It ignores blanks, the choice of escapes, and the order of members, which
  * Redis changes when it deletes one. Integers of up to 64 bits count exactly.
- * Other numbers count with the precision of a float: Redis may misread the last
- * bits of a double, and shortens the numbers in an array that floats can hold.
+ * Other numbers are rounded, because Redis may misread the last bits. In arrays
+ * they count as floats, because Redis shortens those that floats can hold.
  */
 #ifndef FRONTEND_KVCTL_MIGRATION_DOCUMENT_DIGEST_H
 #define FRONTEND_KVCTL_MIGRATION_DOCUMENT_DIGEST_H

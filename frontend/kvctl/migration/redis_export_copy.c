@@ -1,4 +1,6 @@
 #include "common/base/text.h"
+#include "common/codec/decimal.h"
+#include "common/command/features.h"
 #include "frontend/kvctl/migration/key_range.h"
 #include "frontend/kvctl/migration/redis_export_private.h"
 #include "frontend/protocol/frame_format.h"
@@ -146,6 +148,26 @@ is_swept(const struct redis_export *export, const struct changed_range *range,
 		&(struct import_range){range->start, range->end, NULL}, key);
 }
 
+/*
+ * An import by a release before 0.6.0 has left the documents on the old server.
+ * They must not pass for keys that were deleted since.
+ */
+static enum status
+has_had_documents(struct redis_export *export, bool *out, struct error *err)
+{
+	const struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
+	struct frame_reply reply;
+	int64_t features;
+
+	if (failover_call(&export->node.nodes, &request, &reply, err) !=
+	    STATUS_OK)
+		return err->code;
+	*out = decimal_parse(
+		   frame_reply_info(&reply, "format_features"), &features) &&
+	    (features & FEATURE_JSON) != 0;
+	return STATUS_OK;
+}
+
 /* Of the keys that the target has those go which the node has not. */
 static enum status
 sweep_keys(struct redis_export *export, struct slice keys, uint32_t count,
@@ -160,6 +182,10 @@ sweep_keys(struct redis_export *export, struct slice keys, uint32_t count,
 
 	if (count == 0)
 		return STATUS_OK;
+	if (export->target.has_json && !export->target.deletes_documents &&
+	    has_had_documents(export, &export->target.deletes_documents, err) !=
+		STATUS_OK)
+		return err->code;
 	if (redis_export_read(export, database, keys, count,
 		FRAME_KEYS_ONLY | FRAME_WITH_TYPES, &reply, err) != STATUS_OK)
 		return err->code;

@@ -368,7 +368,7 @@ redis_target_delete_movable(struct redis_target *target, struct slice keys,
 			    kind == KIND_JSON ? &documents : &movable, key);
 	}
 	for (keys = buffer_slice(&documents);
-	     status == STATUS_OK && keys.size > 0;)
+	     status == STATUS_OK && target->deletes_documents && keys.size > 0;)
 		status = find_movable_documents(target, &keys, &movable, err);
 	buffer_deinit(&documents);
 	for (keys = buffer_slice(&movable); frame_list_next_key(&keys, &key);

@@ -39,6 +39,7 @@ struct redis_target {
 	char replication_id[REPLICATION_ID_BYTES + 1];
 	bool has_absttl; /* an option of RESTORE since Redis 5 */
 	bool has_json;
+	bool deletes_documents; /* in redis_target_delete_movable() */
 	bool expires_fields; /* otherwise a hash must have no field deadlines */
 	uint8_t rdb_version; /* the newest that dumps may have */
 	unsigned database; /* the selected one */
