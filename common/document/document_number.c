@@ -37,8 +37,9 @@ document_to_double(struct slice number)
 	return value;
 }
 
-void
-document_from_double(double value, struct document_number *out)
+/* Formats a finite double, so that it does not look like an integer. */
+static void
+format_double(double value, struct document_number *out)
 {
 	out->size = real_format(value, out->text);
 	if (document_is_integer(slice_of(out->text, out->size))) {
@@ -106,6 +107,6 @@ document_calculate(struct slice a, struct slice b, bool multiplies,
 			    : document_to_double(a) + document_to_double(b);
 	if (!isfinite(result))
 		return error_set(err, STATUS_INVALID, "result is not a number");
-	document_from_double(result, out);
+	format_double(result, out);
 	return STATUS_OK;
 }

@@ -23,9 +23,6 @@ bool document_is_integer(struct slice number);
 /* Returns the nearest double, which is infinite for a number beyond them. */
 double document_to_double(struct slice number);
 
-/* Formats a finite double, so that it does not look like an integer. */
-void document_from_double(double value, struct document_number *out);
-
 /* Returns the sign of a - b. Two integers of any size are compared exactly. */
 int document_compare_numbers(struct slice a, struct slice b);
 

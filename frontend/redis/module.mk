@@ -54,6 +54,7 @@ $(call library,frontend/redis,\
     script_client/script_admission.c script_client/script_gate.c \
     script_client/script_stats.c script_client/script_system_writes.c \
     script_client/staging.c script_client/value_builder.c \
+    resp_read_ahead.c \
     commands/document_route.c json/json_call.c json/json_edits.c \
     json/json_get.c json/json_reads.c json/json_set.c json/json_write.c \
     sentinel/isolation.c sentinel/resp_sentinel.c sentinel/sentinel.c \

@@ -8,6 +8,7 @@
  *   by their modules     feed subscriber waiter blocked_ms tracker
  *                        is_redirect_target owes_all
  * Not passed, of struct resp_session:
+ *   set up again         work
  *   derived              id is_subscriber
  *   by its module        watches
  */

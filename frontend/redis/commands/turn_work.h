@@ -6,6 +6,8 @@
 #ifndef FRONTEND_REDIS_COMMANDS_TURN_WORK_H
 #define FRONTEND_REDIS_COMMANDS_TURN_WORK_H
 
+#include <stddef.h>
+
 #include "common/loop/loop.h"
 
 struct turn_work {

@@ -185,7 +185,7 @@ look_up(struct json_call *json, uint32_t index, bool skips_other_types)
 	call->batch = batch;
 	if (!json->is_unread || written == json->mark)
 		return !json->is_unread;
-	/* JSON.MGET has begun its reply, of which only the error remains. */
+	/* The error replaces the reply for the command's earlier keys. */
 	error = text_behind(buffer_slice(call->out), written);
 	discard_reply(json);
 	memmove(call->out->data + call->out->end, error.data, error.size);

@@ -208,56 +208,65 @@ add_to_group(
 		bytes_max, BATCH_COMMANDS_MAX);
 }
 
-/* Applies the items of one key, each to the result of the one before. */
-static bool
+/*
+ * Applies the items of one key that precede the argument `end`, each to the
+ * result of the one before. Returns the index of one that fails, or else `end`.
+ */
+static uint32_t
 apply_items(struct json_call *json, const struct item_lists *lists,
-    uint32_t index, struct buffer *value)
+    uint32_t index, uint32_t end, struct buffer *value)
 {
-	bool is_applied = json_look_up(json, index);
-
-	for (; is_applied && index != 0;
+	if (!json_look_up(json, index))
+		return index;
+	for (; index != 0 && index < end;
 	     index = lists->next[index / ITEM_ARGUMENTS]) {
 		const struct assignment assignment = {
 		    index, DOCUMENT_REPLACE, 0};
 		struct json_write write = {0};
 
-		is_applied =
-		    take_item(json, index) && assign(json, &assignment, &write);
-		if (is_applied) {
+		if (take_item(json, index) &&
+		    assign(json, &assignment, &write)) {
 			buffer_deinit(value);
 			*value = write.value;
 			write.value = (struct buffer){0};
 			json->document = text_behind(buffer_slice(value), 1);
 			json->is_found = true;
+		} else {
+			end = index;
 		}
 		json_write_deinit(&write);
 	}
-	return is_applied;
+	return end;
 }
 
-/* Adds one command for each key to the open group. */
+/*
+ * Adds one command for each key to the open group. The reply is that of the
+ * first item that fails, so after a failure the earlier items still run.
+ */
 static bool
 add_documents(struct json_call *json)
 {
+	struct resp_call *call = json->call;
+	uint32_t end = call->count;
 	struct arena memory = {0};
 	struct item_lists lists;
 	size_t group_bytes = 0;
-	bool is_added = true;
 
-	group_items(json->call, &memory, &lists);
-	for (uint32_t key = 0; is_added && key < lists.keys.count; key++) {
+	group_items(call, &memory, &lists);
+	for (uint32_t key = 0; key < lists.keys.count && lists.first[key] < end;
+	     key++) {
 		struct buffer value = {0};
 		struct command command;
 
-		is_added = apply_items(json, &lists, lists.first[key], &value);
-		command =
-		    json_write_command(json->call, lists.first[key], &value);
-		is_added = is_added &&
-		    add_to_group(json->call, &command, &group_bytes);
+		end = apply_items(json, &lists, lists.first[key], end, &value);
+		command = json_write_command(call, lists.first[key], &value);
+		if (end == call->count &&
+		    !add_to_group(call, &command, &group_bytes))
+			end = 0;
 		buffer_deinit(&value);
 	}
 	arena_deinit(&memory);
-	return is_added;
+	return end == call->count;
 }
 
 enum answer

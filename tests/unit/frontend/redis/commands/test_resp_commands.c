@@ -459,6 +459,9 @@ bounds_of_transactions(void)
 static void
 greetings(void)
 {
+#define MODULE                                                  \
+	"$4\r\nname\r\n$6\r\nReJSON\r\n$3\r\nver\r\n:20809\r\n" \
+	"$4\r\npath\r\n$0\r\n\r\n$4\r\nargs\r\n*0\r\n"
 	static const struct row rows[] = {
 	    {"HELLO 4", "-NOPROTO unsupported protocol version\r\n"},
 	    {"HELLO x",
@@ -471,12 +474,12 @@ greetings(void)
 		"*14\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n"
 		"7.4.0\r\n$5\r\nproto\r\n:2\r\n$2\r\nid\r\n:7\r\n$4\r\nmode"
 		"\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\n"
-		"modules\r\n*0\r\n"},
+		"modules\r\n*1\r\n*8\r\n" MODULE},
 	    {"HELLO 3 SETNAME me",
 		"%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n"
 		"7.4.0\r\n$5\r\nproto\r\n:3\r\n$2\r\nid\r\n:7\r\n$4\r\nmode"
 		"\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\n"
-		"modules\r\n*0\r\n"},
+		"modules\r\n*1\r\n%4\r\n" MODULE},
 	    {"CLIENT GETNAME", "$2\r\nme\r\n"},
 	    {"GET x", "_\r\n"},
 	    {"SET x y XX", "_\r\n"},
