@@ -154,8 +154,6 @@ add_shard_figures(struct frame_reply_list *list, const struct frame_call *call)
 		add_number(list, "database_0_room_bytes", figures.room_bytes);
 	add_number(list, "backup_time", figures.backup_s);
 	add_number(list, "cross_slot_total", figures.cross_slot_count);
-	add_number(
-	    list, "format_features", view_reader_features(call->front->reader));
 }
 
 static enum answer
@@ -197,6 +195,9 @@ run_info(struct frame_call *call)
 	if (server->settings != NULL &&
 	    settings_has(server->settings, "sentinel_fd"))
 		add_number(&list, "sentinel", 1);
+	if (call->front != NULL)
+		add_number(&list, "format_features",
+		    view_reader_features(call->front->reader));
 	if (is_shard)
 		add_shard_figures(&list, call);
 	if (has_size) {

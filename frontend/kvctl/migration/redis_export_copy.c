@@ -182,10 +182,6 @@ sweep_keys(struct redis_export *export, struct slice keys, uint32_t count,
 
 	if (count == 0)
 		return STATUS_OK;
-	if (export->target.has_json && !export->target.deletes_documents &&
-	    has_had_documents(export, &export->target.deletes_documents, err) !=
-		STATUS_OK)
-		return err->code;
 	if (redis_export_read(export, database, keys, count,
 		FRAME_KEYS_ONLY | FRAME_WITH_TYPES, &reply, err) != STATUS_OK)
 		return err->code;
@@ -193,8 +189,12 @@ sweep_keys(struct redis_export *export, struct slice keys, uint32_t count,
 	    frame_reply_next_value(&reply.list, &entry))
 		if (entry.state == FRAME_KEY_ABSENT)
 			frame_list_add_key(&absent, key);
-	status = redis_target_delete_movable(&export->target,
-	    buffer_slice(&absent), &export->figures.deleted, err);
+	status = export->target.has_json && !export->target.deletes_documents
+	    ? has_had_documents(export, &export->target.deletes_documents, err)
+	    : STATUS_OK;
+	if (status == STATUS_OK)
+		status = redis_target_delete_movable(&export->target,
+		    buffer_slice(&absent), &export->figures.deleted, err);
 	if (status == STATUS_OK)
 		status = redis_target_settle(&export->target, err);
 	buffer_deinit(&absent);
