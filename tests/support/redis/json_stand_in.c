@@ -1,5 +1,5 @@
 /*
- * A module for redis-server that stands in for RedisJSON, which no package has.
+ * A module for redis-server that imitates RedisJSON, which no package has.
  * It saves, loads and returns the text of documents, and never parses it.
  *
  *     JSON.GET key
