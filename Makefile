@@ -50,7 +50,7 @@ MODULES := common/base common/revision common/executor common/log \
     storaged/inspect storaged/backup storaged/archive storaged/service \
     frontend frontend/write_client frontend/access frontend/core frontend/protocol frontend/client \
     frontend/client/library frontend/kvctl/s3 \
-    frontend/workers/exporter frontend/http \
+    frontend/search/schema frontend/workers/exporter frontend/http \
     frontend/binary frontend/redis/protocol frontend/redis/table frontend/redis \
     frontend/workers/script/lua frontend/workers/script \
     frontend/workers/saver frontend/workers/sharder \

@@ -19,6 +19,9 @@
 #define SCRIPT_KEY_PREFIX "script/"
 /* The catalog of libraries, and their code by name: function_catalog.h. */
 #define FUNCTION_CATALOG_KEY "function/"
+/* Indexes and their aliases: frontend/search/schema/catalog_key.h. */
+#define INDEX_KEY_PREFIX "index/"
+#define INDEX_KEYS_END "index0" /* sorts after all of them */
 /* The parameter that selects keyspace events: common/feed/change.h. */
 #define CHANGE_EVENT_CLASSES_KEY "notify-keyspace-events"
 /*

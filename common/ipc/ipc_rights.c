@@ -14,6 +14,7 @@ ipc_rights_is_common(const struct ipc_message *request)
 	case IPC_READ:
 	case IPC_STATUS:
 	case IPC_SCRIPT:
+	case IPC_SEARCH:
 	case IPC_DAMAGE:
 	case IPC_HOLD:
 	case IPC_BACKUP:

@@ -413,6 +413,7 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 		break;
 	case IPC_READ:
 	case IPC_SCRIPT:
+	case IPC_SEARCH:
 		refuse(service, request);
 		break;
 	case IPC_STATUS:
