@@ -53,7 +53,7 @@ MODULES := common/base common/revision common/executor common/log \
     frontend/search/schema frontend/workers/exporter frontend/http \
     frontend/binary frontend/redis/protocol frontend/redis/table frontend/redis \
     frontend/workers/script/lua frontend/workers/script \
-    frontend/workers/saver frontend/workers/sharder \
+    frontend/workers/saver frontend/workers/sharder frontend/workers/indexer \
     replicator/protocol replicator/log replicator/bootstrap \
     frontend/kvctl/migration frontend/kvctl packaging/redis replicator/transport \
     replicator/core replicator/node replicator/audit replicator/writes \

@@ -34,6 +34,7 @@
 #define FRONTEND_BUDGETS_BYTES_MIN (20 * MIB)
 
 #define SCRIPT_BYTES_MIN (64 * MIB)
+#define INDEXER_BYTES_MIN (8 * MIB)
 
 /* Each port gets one more worker for this much memory above the minimum. */
 #define AUTO_WORKER_BYTES (256 * MIB)
@@ -194,6 +195,8 @@ memory_plan_make(
 	    counts.frontends * FRONTEND_BUDGETS_BYTES_MIN);
 	plan.frontend_bytes = plan.working_bytes / counts.frontends;
 	plan.script_bytes = plan.working_bytes / counts.scripts;
+	/* Indexing accompanies writes, so it gets only a part. */
+	plan.indexer_bytes = u64_max(INDEXER_BYTES_MIN, plan.working_bytes / 6);
 	plan.park_bytes =
 	    fit(config, CONFIG_PARK_SIZE_MAX, plan.frontend_bytes / 8);
 	plan.client_bytes =

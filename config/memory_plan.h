@@ -28,6 +28,7 @@ struct memory_plan {
 	uint64_t working_bytes;
 	uint64_t frontend_bytes; /* the share of each frontend */
 	uint64_t script_bytes; /* the share of each script worker */
+	uint64_t indexer_bytes;
 	uint64_t memtable_bytes; /* memory.max_mem_size */
 	uint64_t cache_bytes; /* memory.cache_size */
 	uint64_t history_bytes; /* watch.history */

@@ -1,7 +1,7 @@
 # Helpers for the packaging scripts. Source this file after set -eu.
 
 programs_of_node='server storaged frontend exporter replicator script archiver'
-programs_of_node="$programs_of_node saver sharder"
+programs_of_node="$programs_of_node saver sharder indexer"
 
 # Prints the release of the sources, such as "0.2.0".
 source_release() {

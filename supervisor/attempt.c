@@ -72,7 +72,7 @@ static void
 note_failure(
     struct attempt *attempt, const struct child *child, const char *how)
 {
-	if (attempt->failed != NULL)
+	if (attempt->failed != NULL || child->plan->role == WORKER_INDEXER)
 		return;
 	attempt->failed = child;
 	if (attempt->state == ATTEMPT_RUNNING)
@@ -135,6 +135,7 @@ is_settled(const struct supervisor *supervisor)
 		const struct child *child = &supervisor->children[i];
 
 		if (supervisor->attempt.changes[i] != WORKER_UNCHANGED &&
+		    !child_is_skipped(child, node_now()) &&
 		    (child->state != CHILD_READY || child->asks_restart ||
 			child->unconfirmed_settings > 0 ||
 			(child->former != NULL &&

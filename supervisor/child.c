@@ -8,13 +8,17 @@
 #include <sysexits.h>
 #include <unistd.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
+#include "common/base/failure_timeout.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/worker/control_message.h"
 #include "common/worker/settings.h"
 
 #define MOVE(state) (1u << CHILD_##state)
+/* How long the indexer may delay the node's start, and its stop. */
+#define INDEXER_WAIT_MS failure_timeout(SILENCE_OF_WORKER, 2000)
 
 static const struct {
 	const char *name;
@@ -50,7 +54,7 @@ child_init(struct child *child, const struct worker_plan *plan,
 {
 	*child =
 	    (struct child){.plan = plan, .policy = *policy, .control_fd = -1};
-	child->policy.serves_clients = plan->role >= WORKER_SCRIPT;
+	child->policy.serves_clients = plan->role >= WORKER_INDEXER;
 	return metrics_segment_open(metrics_fd, true, &child->segment, err);
 }
 
@@ -82,6 +86,15 @@ child_serves(const struct child *child)
 {
 	return child->state == CHILD_READY ||
 	    (child->former != NULL && child->former->state == CHILD_READY);
+}
+
+bool
+child_is_skipped(const struct child *child, uint64_t now_ms)
+{
+	return child->plan->role == WORKER_INDEXER && !child_serves(child) &&
+	    (child->policy.failures > 0 ||
+		(child->state == CHILD_STARTING &&
+		    now_ms >= child->started_ms + INDEXER_WAIT_MS));
 }
 
 /*
@@ -367,6 +380,8 @@ child_stop(
 	restart_policy_reset(&child->policy);
 	child->is_again = is_again;
 	child->due_ms = kill_ms;
+	if (child->plan->role == WORKER_INDEXER)
+		child->due_ms = u64_min(kill_ms, now_ms + INDEXER_WAIT_MS);
 	child_move(child, CHILD_STOPPING);
 	child_send_channel(child, CONTROL_STOP, &child->outgoing);
 }

@@ -112,6 +112,9 @@ bool child_is_running(const struct child *child);
 /* True if it is READY, or, until it is, its former process. */
 bool child_serves(const struct child *child);
 
+/* True for an indexer that has failed or is late: the node does not wait. */
+bool child_is_skipped(const struct child *child, uint64_t now_ms);
+
 /*
  * The process of a READY child becomes the former one, of which there must be
  * none; then the child can be started.

@@ -42,7 +42,15 @@ check_is_ours_or_empty(void *context, const char *name, struct error *err)
 	    "runtime.new", "store.new", STORE_UNUSED_NAME, STORE_INSTANCE_NAME,
 	    STORE_CREATED_NAME, "lost+found"};
 	const char *path = context;
+	char index[PATH_BYTES_MAX];
 
+	/* Another disk may be mounted there, but must hold no files. */
+	if (strcmp(name, STORE_INDEX) == 0) {
+		path_join(index, path, name);
+		if (directory_list(index, check_is_ours_or_empty, index, err) ==
+		    STATUS_OK)
+			return STATUS_OK;
+	}
 	for (size_t i = 0; i < sizeof(ours) / sizeof(ours[0]); i++) {
 		if (strcmp(name, ours[i]) == 0)
 			return STATUS_OK;

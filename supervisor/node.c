@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -9,6 +10,7 @@
 #include "common/base/failure_timeout.h"
 #include "common/log/log.h"
 #include "common/os/host.h"
+#include "common/store/store_layout.h"
 #include "config/config.h"
 #include "supervisor/data_directory.h"
 #include "supervisor/handover.h"
@@ -67,7 +69,8 @@ bool
 supervisor_is_whole(const struct supervisor *supervisor)
 {
 	for (size_t i = 0; i < supervisor->child_count; i++) {
-		if (!child_serves(&supervisor->children[i]))
+		if (!child_serves(&supervisor->children[i]) &&
+		    !child_is_skipped(&supervisor->children[i], node_now()))
 			return false;
 	}
 	return true;
@@ -186,6 +189,19 @@ supervisor_fail_start(
 	    "a worker did not start: see journalctl -u kvstore -p err");
 }
 
+/* A failure, as on a full disk, concerns only the indexer, which reports it. */
+static void
+create_index_directories(const struct supervisor *supervisor)
+{
+	char path[PATH_BYTES_MAX];
+
+	path_join(path, data_directory_path(supervisor->data), STORE_INDEX);
+	(void)mkdir(path, 0750);
+	path_join(
+	    path, runtime_directory_path(supervisor->runtime), STORE_INDEX);
+	(void)mkdir(path, 0750);
+}
+
 void
 supervisor_start_child(struct supervisor *supervisor, struct child *child)
 {
@@ -201,6 +217,8 @@ supervisor_start_child(struct supervisor *supervisor, struct child *child)
 	enum status status;
 	struct error err;
 
+	if (plan->role == WORKER_INDEXER)
+		create_index_directories(supervisor);
 	path_join(path, supervisor->programs.folder, plan->program);
 	for (size_t i = 0; i < plan->fd_count; i++) {
 		switch (plan->fds[i].kind) {
@@ -238,7 +256,8 @@ supervisor_start_child(struct supervisor *supervisor, struct child *child)
 		return;
 	log_event(LOG_ERROR, "worker_not_started", "worker=%s error=\"%s\"",
 	    plan->name, err.text);
-	if (supervisor->state == SUPERVISOR_STARTING)
+	if (supervisor->state == SUPERVISOR_STARTING &&
+	    !child_is_skipped(child, node_now()))
 		supervisor_fail_start(supervisor, child, EX_OSFILE);
 	else
 		attempt_on_failure(supervisor, child);

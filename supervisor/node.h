@@ -99,7 +99,7 @@ void supervisor_raise_limits(const struct config *config);
 /* Returns the time at which a worker that is stopped now will be killed. */
 uint64_t supervisor_kill_deadline_ms(const struct supervisor *supervisor);
 
-/* True if all workers serve. */
+/* True if all workers serve, apart from a skipped one (child.h). */
 bool supervisor_is_whole(const struct supervisor *supervisor);
 
 /* Starts its process, which must not run. */

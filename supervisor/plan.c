@@ -30,6 +30,7 @@ static const struct {
     [WORKER_ARCHIVER] = {"archiver", "archiver", 3},
     [WORKER_SAVER] = {"saver", "saver", 1},
     [WORKER_SHARDER] = {"sharder", "sharder", 1},
+    [WORKER_INDEXER] = {"indexer", "indexer", 3},
     [WORKER_SCRIPT] = {"script", "script", 1},
     [WORKER_HTTP] = {"http", "frontend", 0, CONFIG_HTTP_ADDR},
     [WORKER_TCP] = {"tcp", "frontend", 0, CONFIG_TCP_ADDR},
@@ -281,6 +282,8 @@ add_backlog(struct draft *draft)
 static uint64_t
 memory_share(const struct draft *draft, enum worker_role role)
 {
+	if (role == WORKER_INDEXER)
+		return draft->memory.indexer_bytes;
 	if (role == WORKER_SCRIPT)
 		return draft->memory.script_bytes;
 	return role >= WORKER_HTTP ? draft->memory.frontend_bytes
@@ -301,8 +304,8 @@ add_worker(struct draft *draft, enum worker_role role, unsigned index)
 	draft->settings = settings;
 	worker->role = role;
 	worker->program = roles[role].program;
-	if (role == WORKER_EXPORTER || role == WORKER_ARCHIVER ||
-	    role == WORKER_SAVER || role == WORKER_SHARDER)
+	if (role == WORKER_EXPORTER ||
+	    (role >= WORKER_ARCHIVER && role <= WORKER_INDEXER))
 		snprintf(
 		    worker->name, sizeof(worker->name), "%s", roles[role].name);
 	else
@@ -482,6 +485,16 @@ add_sharder(struct draft *draft)
 		add_file(draft, "tls_authority",
 		    has_authority ? CONFIG_SHARDS_TLS_AUTHORITY
 				  : CONFIG_PORT_TLS_AUTHORITY);
+}
+
+static void
+add_indexer(struct draft *draft)
+{
+	add_worker(draft, WORKER_INDEXER, 0);
+	add_socket(draft, "sink", "sink-0");
+	add_number(draft, "segment_documents", CONFIG_SEGMENT_DOCUMENTS);
+	if (is_replicated(draft))
+		settings_add(draft->settings, "replicated", "1");
 }
 
 /* Without Lua, one worker still runs commands such as PFADD and SORT. */
@@ -688,6 +701,7 @@ plan_create(const struct config *config, const struct plan_facts *facts)
 	add_scripts(&draft);
 	add_frontends(&draft, WORKER_HTTP);
 	add_frontends(&draft, WORKER_TCP);
+	add_indexer(&draft);
 	add_exporter(&draft);
 	for (unsigned i = 0; i < plan->worker_count; i++)
 		if (plan->workers[i].role == WORKER_TCP ||

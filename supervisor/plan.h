@@ -21,12 +21,13 @@ enum worker_role {
 	WORKER_ARCHIVER,
 	WORKER_SAVER,
 	WORKER_SHARDER,
+	WORKER_INDEXER,
 	WORKER_SCRIPT,
 	WORKER_HTTP,
 	WORKER_TCP,
 	WORKER_EXPORTER,
 };
-#define WORKER_ROLE_COUNT 9
+#define WORKER_ROLE_COUNT 10
 
 /*
  * Where the node listens: for each role from WORKER_HTTP on, by its number, and
@@ -40,9 +41,9 @@ enum worker_role {
 
 /*
  * storaged, the replicator or the saver, archiver, sharder, 16 script, 64 http,
- * 64 tcp, exporter.
+ * 64 tcp, indexer, exporter.
  */
-#define PLAN_WORKERS_MAX 149
+#define PLAN_WORKERS_MAX 150
 /*
  * Lock, metrics, seven listeners and four files, and for the exporter each
  * one's metrics.

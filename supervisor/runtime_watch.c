@@ -53,4 +53,5 @@ runtime_watch(struct supervisor *supervisor)
 	    folder);
 	supervisor_restart_roles(
 	    supervisor, WORKER_STORAGED, WORKER_REPLICATOR);
+	supervisor_restart_roles(supervisor, WORKER_INDEXER, WORKER_INDEXER);
 }

@@ -112,7 +112,8 @@ on_child_exit(struct supervisor *supervisor, struct child *child, int status)
 	if (supervisor->state != SUPERVISOR_STARTING)
 		notify_status(&supervisor->notify,
 		    "degraded: a worker is being restarted");
-	if (!is_hopeless(supervisor, child, how))
+	if (child_is_skipped(child, node_now()) ||
+	    !is_hopeless(supervisor, child, how))
 		return;
 	if (supervisor->state != SUPERVISOR_STARTING)
 		attempt_on_failure(supervisor, child);
@@ -182,14 +183,26 @@ on_signals(struct supervisor *supervisor)
 	reap(supervisor);
 }
 
+static const char *
+describe_ready(const struct supervisor *supervisor)
+{
+	for (size_t i = 0; i < supervisor->child_count; i++)
+		if (!child_serves(&supervisor->children[i]))
+			return "ready, but the indexer is down";
+	return "all workers are ready";
+}
+
 static void
 announce_ready(struct supervisor *supervisor)
 {
 	struct buffer text = {0};
 	bool is_reload;
 
+	supervisor->state = SUPERVISOR_SERVING;
+	log_event(LOG_INFO, "ready", "ms=%" PRIu64,
+	    node_now() - supervisor->started_ms);
 	notify_enter(
-	    &supervisor->notify, NOTIFY_READY, "all workers are ready");
+	    &supervisor->notify, NOTIFY_READY, describe_ready(supervisor));
 	for (size_t i = 0; i < supervisor->child_count; i++)
 		handover_begin_adoption(&supervisor->children[i]);
 	is_reload = reexec_settle(supervisor->reexec);
@@ -227,17 +240,9 @@ on_child_ready(struct supervisor *supervisor, struct child *child)
 				supervisor_start_child(supervisor, other);
 		}
 	}
-	if (supervisor->state == SUPERVISOR_STOPPING ||
-	    !supervisor_is_whole(supervisor))
-		return;
-	if (supervisor->state == SUPERVISOR_STARTING) {
-		supervisor->state = SUPERVISOR_SERVING;
-		log_event(LOG_INFO, "ready", "ms=%" PRIu64,
-		    node_now() - supervisor->started_ms);
-		announce_ready(supervisor);
-	} else {
-		notify_status(&supervisor->notify, "all workers are ready");
-	}
+	if (supervisor->state == SUPERVISOR_SERVING &&
+	    supervisor_is_whole(supervisor))
+		notify_status(&supervisor->notify, describe_ready(supervisor));
 }
 
 /* Stops the workers of the current step; true when all have ended. */
@@ -334,6 +339,9 @@ turn(struct supervisor *supervisor, int timeout_ms)
 			checkpoint_move_for_child(
 			    data_directory_path(supervisor->data), child);
 	}
+	if (supervisor->state == SUPERVISOR_STARTING &&
+	    supervisor_is_whole(supervisor))
+		announce_ready(supervisor);
 	control_socket_on_poll(supervisor->control, fds + 1);
 }
 

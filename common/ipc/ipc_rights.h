@@ -5,7 +5,8 @@
  * clients connect to. It may write, read, ask for the state, and request a
  * leadership transfer (SENTINEL FAILOVER), but cannot change the members or the
  * store's files. The kernel identifies the peer, so no message can change its
- * rank. kvctl has no rank, and may do everything.
+ * rank. kvctl has no rank, and may do everything. The indexer may only report
+ * damage.
  */
 #ifndef COMMON_IPC_IPC_RIGHTS_H
 #define COMMON_IPC_IPC_RIGHTS_H

@@ -40,6 +40,7 @@ struct ipc_client_connection {
 	struct ipc_server *server;
 	struct sp_connection *connection;
 	pid_t pid; /* 0: not known */
+	bool is_reader; /* it connects only after it has taken its rank */
 	bool may_do_all; /* known to; else it is to be found out */
 	unsigned taken_count; /* its unanswered requests */
 	TAILQ_ENTRY(ipc_client_connection) link;
@@ -202,6 +203,10 @@ static enum status
 check_rights(struct ipc_client_connection *client,
     const struct ipc_message *message, struct error *err)
 {
+	if (client->is_reader && message->type != IPC_HELLO &&
+	    message->type != IPC_DAMAGE)
+		return error_set(err, STATUS_INVALID,
+		    "process %d may only report damage", (int)client->pid);
 	if (client->may_do_all || ipc_rights_is_common(message))
 		return STATUS_OK;
 	client->may_do_all = !process_rank_is_lower(client->pid);
@@ -327,6 +332,7 @@ client_add(struct ipc_server *server, int fd)
 	options.context = client;
 	client->server = server;
 	client->pid = pid;
+	client->is_reader = process_rank_is_reader(pid);
 	client->connection = sp_connection_create(server->loop, fd, &options);
 	TAILQ_INSERT_TAIL(&server->clients, client, link);
 	if (TAILQ_EMPTY(&server->free))

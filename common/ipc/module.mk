@@ -1,5 +1,5 @@
 $(call library,common/ipc,adopt_message.c apply_message.c backup_request.c checkpoint_message.c cluster_request.c\
-    damage_reporter.c ipc_client.c ipc_rights.c ipc_server.c\
+    damage_reporter.c index_status.c ipc_client.c ipc_rights.c ipc_server.c\
     ipc_socket.c lease_page.c message.c save_state.c script_batch.c script_change.c\
     script_counts.c script_message.c sp_connection.c start_gate.c write_hold.c,common/base common/log common/codec common/command\
     common/os common/loop)

@@ -9,7 +9,7 @@
 #include "common/base/check.h"
 
 /* The hard limit says the rank, the soft one the version. */
-#define RANK_STEP 1000u
+#define RANK_STEP 500u
 
 void
 process_rank_take(enum process_rank rank, unsigned landlock_version)
@@ -31,6 +31,8 @@ process_rank_of(uint64_t soft, uint64_t hard, unsigned *landlock_version)
 	if (hard > PROCESS_WORKER * RANK_STEP)
 		return PROCESS_FREE;
 	*landlock_version = (unsigned)soft;
+	if (hard <= PROCESS_READER * RANK_STEP)
+		return PROCESS_READER;
 	return hard > PROCESS_FRONTEND * RANK_STEP ? PROCESS_WORKER
 						   : PROCESS_FRONTEND;
 }
@@ -58,4 +60,15 @@ process_rank_is_lower(pid_t pid)
 	if (prlimit(pid, RLIMIT_LOCKS, NULL, &theirs) != 0)
 		return errno == ESRCH;
 	return theirs.rlim_max < ours.rlim_max;
+}
+
+bool
+process_rank_is_reader(pid_t pid)
+{
+	struct rlimit theirs;
+
+	if (prlimit(pid, RLIMIT_LOCKS, NULL, &theirs) != 0)
+		return errno == ESRCH;
+	return theirs.rlim_max <= PROCESS_READER * RANK_STEP &&
+	    process_rank_is_lower(pid);
 }

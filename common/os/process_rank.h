@@ -15,9 +15,10 @@
 #include <sys/types.h>
 
 enum process_rank {
-	PROCESS_FRONTEND = 1, /* strangers speak to it */
-	PROCESS_WORKER = 2,
-	PROCESS_FREE = 3, /* an operator's, a server's, or of release 0.1.0 */
+	PROCESS_READER = 1, /* it may not even write */
+	PROCESS_FRONTEND = 2, /* strangers speak to it */
+	PROCESS_WORKER = 4,
+	PROCESS_FREE = 5, /* an operator's, a server's, or of release 0.1.0 */
 };
 
 /*
@@ -38,5 +39,7 @@ pid_t process_rank_peer(int fd);
  * process of another user, which can only be root, does not.
  */
 bool process_rank_is_lower(pid_t pid);
+
+bool process_rank_is_reader(pid_t pid);
 
 #endif

@@ -31,9 +31,10 @@
 #define EXPORTER 8u
 #define SCRIPT 16u
 #define SHARDER 32u
+#define INDEXER 64u
 #define DIALERS (REPLICATOR | SHARDER)
 #define WRITERS (STORAGED | REPLICATOR)
-#define ALL (WRITERS | FRONTEND | EXPORTER | SCRIPT | SHARDER)
+#define ALL (WRITERS | FRONTEND | EXPORTER | SCRIPT | SHARDER | INDEXER)
 
 /* A limit of one byte: the kernel starts no program to take a core, either. */
 #define NO_CORE 1
@@ -64,6 +65,7 @@ static const struct {
     {"exporter", EXPORTER},
     {"script", SCRIPT},
     {"sharder", SHARDER},
+    {"indexer", INDEXER},
 };
 
 static const struct {
@@ -106,7 +108,7 @@ static const struct {
     TESTED(ALL, ioctl, 1, EQUAL, FIONBIO, 0),
     TESTED(ALL, ioctl, 1, EQUAL, TIOCOUTQ, 0),
     TESTED(ALL, ioctl, 1, EQUAL, TCGETS, ENOTTY),
-    TESTED(WRITERS | FRONTEND | SHARDER, socket, 0, EQUAL, AF_UNIX, 0),
+    TESTED(ALL & ~(EXPORTER | SCRIPT), socket, 0, EQUAL, AF_UNIX, 0),
     TESTED(DIALERS, socket, 0, EQUAL, AF_INET, 0),
     TESTED(DIALERS, socket, 0, EQUAL, AF_INET6, 0),
 #ifdef __x86_64__
@@ -117,7 +119,7 @@ static const struct {
     /* To look up names, and the network of a link-local address. */
     TESTED(DIALERS, socket, 0, EQUAL, AF_NETLINK, 0),
     TESTED(DIALERS, ioctl, 1, EQUAL, SIOCGIFINDEX, 0),
-    OPENING(openat, 2, WRITERS | FRONTEND | SCRIPT | SHARDER),
+    OPENING(openat, 2, ALL & ~EXPORTER),
 #ifdef __x86_64__
     OPENING(open, 1, WRITERS | FRONTEND),
 #endif
@@ -283,6 +285,22 @@ restrict_frontend(
 	return landlock_enter(&options, err);
 }
 
+static enum status
+restrict_indexer(const struct settings *settings, struct error *err)
+{
+	char runtime[PATH_BYTES_MAX];
+	char data[PATH_BYTES_MAX];
+	const char *folders[] = {runtime, data};
+	struct landlock_options options = {.folders = folders};
+
+	path_join(
+	    runtime, settings_string(settings, "runtime_dir"), STORE_INDEX);
+	/* A rule for something that is no directory would fail all rules. */
+	path_join(data, settings_string(settings, "data_dir"), STORE_INDEX "/");
+	options.folder_count = path_exists(data) ? 2 : 1;
+	return landlock_enter(&options, err);
+}
+
 /*
  * The exporter looks at its siblings in /proc, which Landlock forbids where
  * processes are hidden from each other; the filter of its calls keeps it from
@@ -296,7 +314,8 @@ restrict_files(const struct settings *settings, unsigned role)
 
 	if (role == EXPORTER)
 		return 0;
-	status = (role & (FRONTEND | SCRIPT | SHARDER)) != 0
+	status = role == INDEXER ? restrict_indexer(settings, &err)
+	    : (role & (FRONTEND | SCRIPT | SHARDER)) != 0
 	    ? restrict_frontend(settings, role, &err)
 	    : restrict_writers(settings, role, &err);
 	if (status == STATUS_OK)
@@ -319,8 +338,10 @@ sandbox_enter(const struct settings *settings)
 	/* A non-dumpable process would be hidden from the exporter, too. */
 	(void)setrlimit(RLIMIT_CORE, &no_core);
 	version = restrict_files(settings, role);
-	process_rank_take(
-	    (role & WRITERS) != 0 ? PROCESS_WORKER : PROCESS_FRONTEND, version);
+	process_rank_take(role == INDEXER ? PROCESS_READER
+		: (role & WRITERS) != 0   ? PROCESS_WORKER
+					  : PROCESS_FRONTEND,
+	    version);
 	if (filter_calls(role, &err) != STATUS_OK)
 		log_event(
 		    LOG_WARN, "not_restricted", "reason=\"%s\"", err.text);

@@ -53,8 +53,8 @@ shorten_name(struct slice name)
 	return slice_of(name.data, size);
 }
 
-static const char *
-encode_label(struct slice name, struct arena *memory)
+const char *
+group_stats_label(struct slice name, struct arena *memory)
 {
 	struct slice shown = shorten_name(name);
 	struct buffer label = {0};
@@ -110,8 +110,8 @@ group_stats_add(struct group_stats *stats, unsigned database,
 	stats->group_count++;
 	if (stats->has_names) {
 		series = add_series(stats, database);
-		series->stream = encode_label(stream, &stats->labels);
-		series->group = encode_label(group, &stats->labels);
+		series->stream = group_stats_label(stream, &stats->labels);
+		series->group = group_stats_label(group, &stats->labels);
 	} else {
 		series = find_total(stats, database);
 	}

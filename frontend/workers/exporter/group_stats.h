@@ -51,4 +51,7 @@ void group_stats_add(struct group_stats *stats, unsigned database,
 /* Appends the metric families. */
 void group_stats_append(struct buffer *out, const struct group_stats *stats);
 
+/* Encodes any name as short, printable and distinct text, in the arena. */
+const char *group_stats_label(struct slice name, struct arena *memory);
+
 #endif

@@ -64,6 +64,7 @@ judge_roles(const struct node_state *node, struct health *health)
 		/* A script may end the worker that runs it. */
 		if (strcmp(role, ROLE_EXPORTER) == 0 ||
 		    strcmp(role, ROLE_ARCHIVER) == 0 ||
+		    strcmp(role, ROLE_INDEXER) == 0 ||
 		    strcmp(role, ROLE_SAVER) == 0 ||
 		    strcmp(role, ROLE_SHARDER) == 0 ||
 		    strcmp(role, ROLE_SCRIPT) == 0)

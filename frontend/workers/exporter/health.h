@@ -22,6 +22,7 @@
 #define ROLE_EXPORTER "exporter"
 #define ROLE_REPLICATOR "replicator"
 #define ROLE_ARCHIVER "archiver"
+#define ROLE_INDEXER "indexer"
 #define ROLE_SAVER "saver"
 #define ROLE_SCRIPT "script"
 #define ROLE_SHARDER "sharder"

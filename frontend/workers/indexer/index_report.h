@@ -1,0 +1,29 @@
+/*
+ * index_report - publishes the state of the indexes for the exporter and kvctl.
+ *
+ * Neither sends a request, so a busy indexer delays no scrape. The files are
+ * named in common/ipc/index_status.h:
+ *
+ *   LIST     A JSON array of all indexes, those that need attention first.
+ *            kvctl of any release reads it, so members are only added.
+ *   SUMMARY  {"count":N,"first":[...]}, with the start of that array.
+ *   METRICS  In Prometheus's format. The first indexes have series of their
+ *            own, and the rest share one, so sums and maxima cover all.
+ *   PROBLEM  A sentence about stalled and lagging indexes; empty without any.
+ *
+ * Failure  If a file cannot be written, the list is removed. Readers then
+ *          report that the state is unknown.
+ */
+#ifndef FRONTEND_WORKERS_INDEXER_INDEX_REPORT_H
+#define FRONTEND_WORKERS_INDEXER_INDEX_REPORT_H
+
+#include "frontend/workers/indexer/index_figures.h"
+
+/*
+ * Call it at the start, once a second while there are indexes, and when the
+ * last one is dropped.
+ */
+void index_report_publish(const char *runtime_directory,
+    const struct index_figures *figures, size_t count);
+
+#endif
