@@ -135,6 +135,8 @@ tcp:
   socket_mode: 770
   workers: auto
   idle_timeout: 0
+  # yes: INFO also has a valkey_version, which Open WebUI requires for search.
+  valkey_version: no
   # Text of scores and of the numbers that scripts pass to commands: shortest
   # (19.99, as in Redis 7.4) or legacy (19.989999999999998, as in Redis 7.0).
   # Use the same value on all nodes of a cluster.

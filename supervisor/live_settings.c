@@ -25,7 +25,7 @@ static const char *const of_frontends[] = {"connections_max",
     "tls_certificate", "tls_certificate_ns", "tls_key", "tls_key_ns",
     "tls_authority", "tls_authority_ns", "tls_required", "cross_slot",
     "number_format", "read_consistency", "journal_sync", "rdb_rules",
-    "shards_user",
+    "shards_user", "valkey_version",
     /* These only create the first user, at a worker's start. */
     "first_password", "first_password_file_ns", NULL};
 

@@ -279,6 +279,9 @@ command_system_features(const struct command *command)
 {
 	if (command->op == COMMAND_PUT && command_is_on_functions(command))
 		return FEATURE_SPACES | FEATURE_FUNCTIONS;
+	if (command->op == COMMAND_PUT &&
+	    slice_starts_with(command->key, slice_of_string(INDEX_KEY_PREFIX)))
+		return FEATURE_SPACES | FEATURE_SEARCH;
 	/* Chunks are collected like the elements of large collections. */
 	if (is_same_switch(command, command_enable_chunks()))
 		return FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS;

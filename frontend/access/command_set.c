@@ -30,7 +30,7 @@ _Static_assert(ALL <= COMMAND_SET_MAX, "a set has a bit for each");
 const char *const command_categories[] = {"keyspace", "read", "write", "set",
     "sortedset", "list", "hash", "string", "bitmap", "hyperloglog", "geo",
     "stream", "pubsub", "admin", "fast", "slow", "blocking", "dangerous",
-    "connection", "transaction", "scripting", "json", NULL};
+    "connection", "transaction", "scripting", "json", "search", NULL};
 
 static const struct row *
 row_at(unsigned number)

@@ -57,6 +57,8 @@ $(call library,frontend/redis,\
     resp_read_ahead.c \
     commands/document_route.c json/json_call.c json/json_edits.c \
     json/json_get.c json/json_reads.c json/json_set.c json/json_write.c \
+    search/catalog_commit.c search/catalog_plan.c search/document_delete.c \
+    search/search_changes.c search/search_queries.c \
     sentinel/isolation.c sentinel/resp_sentinel.c sentinel/sentinel.c \
     sentinel/role_change.c sentinel/sentinel_gate.c \
     sentinel/sentinel_events.c sentinel/sentinel_failover.c \
@@ -66,7 +68,7 @@ $(call library,frontend/redis,\
     server/resp_server_stats.c server/slowlog.c server/tuning.c \
     tracking/invalidation_targets.c tracking/resp_tracking.c tracking/tracked_keys.c \
     tracking/tracker.c tracking/tracker_handover.c,\
-    common/revision frontend/core frontend/redis/protocol frontend/redis/table,-ljansson)
+    common/revision frontend/core frontend/redis/protocol frontend/redis/search frontend/redis/table,-ljansson)
 $(call unit_tests,frontend/redis,\
     blocking/test_wait_table blocking/test_wait_turns \
     cluster/test_cluster_map cluster/test_cluster_replies \

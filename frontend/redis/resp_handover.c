@@ -5,6 +5,7 @@
  *   of a single request  parser task deferred is_in_multi is_sent ahead stat
  *                        spent_ns is_replying question cursor_write
  *                        prefix_delete scripts waited will_wait barrier save
+ *                        query catalog_commit
  *   by their modules     feed subscriber waiter blocked_ms tracker
  *                        is_redirect_target owes_all
  * Not passed, of struct resp_session:
@@ -26,6 +27,7 @@
 #include "frontend/redis/pubsub/notifier.h"
 #include "frontend/redis/pubsub/resp_messages.h"
 #include "frontend/redis/resp_exec.h"
+#include "frontend/redis/search/search_queries.h"
 #include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
@@ -37,9 +39,11 @@ resp_progress(const struct session *session)
 	const struct resp *resp = session->protocol_state;
 	const struct sentinel *sentinel = resp->tcp->sentinel;
 	struct session_progress progress = {
-	    .is_in_request = tcp_task_has_begun(&resp->task) ||
+	    .is_in_request = (tcp_task_has_begun(&resp->task) &&
+				 !search_query_is_repeatable(resp)) ||
 		resp->question != NULL || resp->cursor_write != NULL ||
 		resp->prefix_delete != NULL || resp->save != NULL ||
+		resp->catalog_commit != NULL ||
 		(sentinel != NULL && sentinel->failover.session == session),
 	    .is_slow = resp->scripts.slow != NULL,
 	    .needs_messages =

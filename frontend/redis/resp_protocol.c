@@ -30,6 +30,8 @@
 #include "frontend/redis/resp_read_ahead.h"
 #include "frontend/redis/resp_route.h"
 #include "frontend/redis/resp_stop.h"
+#include "frontend/redis/search/catalog_commit.h"
+#include "frontend/redis/search/indexer_link.h"
 #include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/sentinel/sentinel_gate.h"
 #include "frontend/redis/server/cursor_writer.h"
@@ -88,6 +90,8 @@ resp_close(void *state)
 	cursor_writer_forget(resp);
 	prefix_delete_close(resp->prefix_delete);
 	save_request_close(resp->save);
+	indexer_query_close(resp->query);
+	catalog_commit_close(resp->catalog_commit);
 	bus_question_close(resp->feed);
 	bus_question_close(resp->question);
 	resp_parser_deinit(&resp->parser);
@@ -155,6 +159,8 @@ release_command_state(struct resp *resp)
 	resp->question = NULL;
 	save_request_close(resp->save);
 	resp->save = NULL;
+	indexer_query_close(resp->query);
+	resp->query = NULL;
 	cursor_writer_forget(resp);
 }
 

@@ -14,6 +14,7 @@
 #include "frontend/redis/resp_pipeline.h"
 #include "frontend/redis/resp_prefix_delete.h"
 #include "frontend/redis/script_client/script_client.h"
+#include "frontend/redis/search/search_changes.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/redis/commands/delivery_budget.h"
 #include "frontend/core/call/tcp_ahead.h"
@@ -214,6 +215,8 @@ run_transaction(struct resp *resp, struct request *request)
 {
 	struct resp_call *call = &resp->call;
 
+	if (call->command->kind == KIND_SEARCH)
+		return search_change_run(resp, request);
 	/* Only inside a transaction must a prefix be deleted atomically. */
 	if (call->command->keys[0].form == SPEC_PREFIX &&
 	    call->command->route == ROUTE_TRANSACTION &&

@@ -8,6 +8,8 @@
 #include "common/worker/settings.h"
 #include "frontend/redis/pubsub/notifier.h"
 #include "frontend/redis/pubsub/resp_messages.h"
+#include "frontend/redis/search/catalog_plan.h"
+#include "frontend/redis/search/indexer_link.h"
 #include "frontend/redis/server/cursor_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_figures.h"
@@ -58,6 +60,8 @@ resp_worker_open(struct tcp_shared *tcp)
 	    notifier_create(front, resp_on_message, resp_on_event_loss, server);
 	tcp->cursor_writer = cursor_writer_create(tcp);
 	tcp->waiters = waiters_create(front);
+	server->indexer = indexer_link_create(front);
+	server->catalog_counts = mem_new(sizeof(*server->catalog_counts));
 	front->tally.on_turn = on_turn;
 	front->tally.context = server;
 	return server;
@@ -96,6 +100,8 @@ resp_worker_close(struct resp_server *server)
 	notifier_close(server->notifier);
 	cursor_writer_close(server->tcp->cursor_writer);
 	waiters_close(server->tcp->waiters);
+	indexer_link_close(server->indexer);
+	mem_free(server->catalog_counts);
 	subscribers_deinit(server->subscribers);
 	mem_free(server->subscribers);
 	subscribers_deinit(server->sentinel_subscribers);

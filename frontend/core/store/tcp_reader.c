@@ -211,6 +211,14 @@ reader_slots(void *context)
 	return view_reader_slots(reader->view);
 }
 
+static uint32_t
+reader_features(void *context)
+{
+	const struct key_reader *reader = context;
+
+	return view_reader_features(reader->view);
+}
+
 struct tcp_store
 tcp_reader_store(struct key_reader *reader)
 {
@@ -225,5 +233,6 @@ tcp_reader_store(struct key_reader *reader)
 	    .estimate = reader_estimate,
 	    .time = reader_time,
 	    .slots = reader_slots,
+	    .features = reader_features,
 	};
 }

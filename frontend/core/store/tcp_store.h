@@ -107,6 +107,9 @@ struct tcp_store {
 	/* As view_reader_slots(). NULL in a store that is never a shard. */
 	const struct slot_table *(*slots)(void *context);
 
+	/* As view_reader_features(). NULL in a store that records none. */
+	uint32_t (*features)(void *context);
+
 	/* Recent key counts of this store; NULL: none are kept. */
 	struct count_cache *counts;
 
@@ -132,6 +135,12 @@ static inline const struct slot_table *
 tcp_store_slots(const struct tcp_store *store)
 {
 	return store->slots != NULL ? store->slots(store->context) : NULL;
+}
+
+static inline uint32_t
+tcp_store_features(const struct tcp_store *store)
+{
+	return store->features != NULL ? store->features(store->context) : 0;
 }
 
 static inline void

@@ -9,6 +9,7 @@
 #include "common/os/clock.h"
 #include "common/revision/revision.h"
 #include "common/shard/slot_table.h"
+#include "common/worker/settings.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/admin/resp_save.h"
 #include "frontend/redis/cluster/cluster_map.h"
@@ -86,6 +87,9 @@ write_server(struct telling *telling)
 	    system.release, system.machine, (int)getpid(), server->run_id,
 	    server->tcp_port, clock_wall_ms(&clock_system), up_s, up_s / 86400,
 	    telling->figures->worker_count);
+	if (settings_has(front->settings, "valkey_version"))
+		buffer_printf(&telling->text, "valkey_version:%s\r\n",
+		    RESP_VALKEY_VERSION);
 }
 
 static void
@@ -265,10 +269,11 @@ write_cpu(struct telling *telling)
 static void
 write_modules(struct telling *telling)
 {
-	buffer_printf(&telling->text,
-	    "module:name=%s,ver=%d,api=1,filters=0,usedby=[],using=[],options=["
-	    "]\r\n",
-	    RESP_JSON_MODULE, RESP_JSON_VERSION);
+	for (size_t i = 0; i < RESP_MODULE_COUNT; i++)
+		buffer_printf(&telling->text,
+		    "module:name=%s,ver=%d,api=1,filters=0,usedby=[],using=[],"
+		    "options=[]\r\n",
+		    resp_modules[i].name, resp_modules[i].version);
 }
 
 static void

@@ -196,6 +196,9 @@ resp_refuse_unknown(struct resp_call *call)
 	struct buffer list = {0};
 	struct slice name = call->arguments[0];
 
+	if (name.size > 3 && resp_is_word(slice_of(name.data, 3), "ft."))
+		return resp_refuse(call, "ERR %.*s is not supported",
+		    TEXT_SHOWN(name, ERROR_ARGUMENT_BYTES_MAX));
 	for (uint32_t i = 1; i < call->count; i++) {
 		size_t left = ERROR_ARGUMENT_BYTES_MAX - buffer_size(&list);
 		struct slice argument = call->arguments[i];

@@ -141,15 +141,17 @@ write_greeting(struct resp_call *call, bool is_replica)
 enum answer
 resp_run_module_list(struct resp_call *call)
 {
-	resp_write_array(call->out, call->session->is_sentinel ? 0 : 1);
-	if (call->session->is_sentinel)
-		return ANSWER_REPLIED;
-	resp_write_map(call->out, resp_protocol(call), 4);
-	resp_write_pair(call->out, "name", RESP_JSON_MODULE);
-	resp_write_number(call->out, "ver", RESP_JSON_VERSION);
-	resp_write_pair(call->out, "path", "");
-	resp_write_bulk_string(call->out, "args");
-	resp_write_array(call->out, 0);
+	size_t count = call->session->is_sentinel ? 0 : RESP_MODULE_COUNT;
+
+	resp_write_array(call->out, count);
+	for (size_t i = 0; i < count; i++) {
+		resp_write_map(call->out, resp_protocol(call), 4);
+		resp_write_pair(call->out, "name", resp_modules[i].name);
+		resp_write_number(call->out, "ver", resp_modules[i].version);
+		resp_write_pair(call->out, "path", "");
+		resp_write_bulk_string(call->out, "args");
+		resp_write_array(call->out, 0);
+	}
 	return ANSWER_REPLIED;
 }
 

@@ -330,6 +330,15 @@ resp_run_command_docs(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
+static bool
+is_in_module(const struct resp_command *row, struct slice name)
+{
+	for (size_t i = 0; i < RESP_MODULE_COUNT; i++)
+		if (slice_equal(name, slice_of_string(resp_modules[i].name)))
+			return strcmp(row->group, resp_modules[i].group) == 0;
+	return false;
+}
+
 /* A test that COMMAND LIST FILTERBY puts to each name. */
 static bool
 passes(const struct resp_call *call, unsigned number)
@@ -341,9 +350,7 @@ passes(const struct resp_call *call, unsigned number)
 	if (resp_is_word(call->arguments[3], "aclcat"))
 		return command_is_in(number, call->arguments[4]);
 	if (resp_is_word(call->arguments[3], "module"))
-		return slice_equal(call->arguments[4],
-			   slice_of_string(RESP_JSON_MODULE)) &&
-		    strcmp(resp_commands[number].group, "json") == 0;
+		return is_in_module(&resp_commands[number], call->arguments[4]);
 	resp_lower(call->arguments[4], pattern, sizeof(pattern));
 	return glob_matches(slice_of_string(pattern),
 	    slice_of_string(command_set_name(number)));

@@ -98,6 +98,7 @@ enum resp_kind {
 	KIND_MOVE,
 	KIND_RESTORE,
 	KIND_JSON_GET,
+	KIND_SEARCH, /* all FT commands */
 	KIND_PUBLISH, /* also SPUBLISH */
 	KIND_SUBSCRIBE, /* also PSUBSCRIBE and SSUBSCRIBE */
 };

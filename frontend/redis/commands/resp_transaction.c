@@ -151,6 +151,8 @@ find_forbidden(const struct resp_call *call)
 	/* It always fails, and the commands after it would hit other data. */
 	if (command->kind == KIND_SWAPDB)
 		return "SWAPDB";
+	if (command->kind == KIND_SEARCH)
+		return "an FT command";
 	if ((flags & CMD_PUSHES) != 0)
 		return "subscribing";
 	/* The reply to EXEC would have fewer elements than it announces. */

@@ -16,6 +16,7 @@
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/core/store/tcp_store.h"
+#include "frontend/search/schema/catalog_flush.h"
 
 /* Redis refuses longer strings too, by default. */
 #define REDIS_STRING_BYTES_MAX (INT64_C(512) << 20)
@@ -524,17 +525,22 @@ resp_run_persist(struct resp_call *call)
 enum answer
 resp_run_flushdb(struct resp_call *call)
 {
-	struct command command = {.op = COMMAND_DELETE_RANGE};
+	struct command ranges[] = {
+	    {.op = COMMAND_DELETE_RANGE}, catalog_flush_all()};
+	bool may_have_indexes =
+	    (tcp_store_features(call->store) & FEATURE_SEARCH) != 0;
+	struct catalog_bounds bounds;
 
 	if (call->count > 2 ||
 	    (call->count == 2 && !resp_is_word(call->arguments[1], "async") &&
 		!resp_is_word(call->arguments[1], "sync")))
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
 	if (resp_is_called(call, "flushdb")) {
-		command.database = call->database;
-		command.key = key_space_start(call->database);
+		ranges[0].database = call->database;
+		ranges[0].key = key_space_start(call->database);
+		ranges[1] = catalog_flush_database(call->database, &bounds);
 	}
-	return resp_queue(call, &command, 1);
+	return resp_queue(call, ranges, may_have_indexes ? 2 : 1);
 }
 
 /* Copies argument 1 to `key` of a database; the open group goes on. */

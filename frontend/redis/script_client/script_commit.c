@@ -26,6 +26,7 @@
 #include "frontend/redis/server/cursor_writer.h"
 #include "frontend/redis/script_client/value_builder.h"
 #include "frontend/redis/server/resp_state.h"
+#include "frontend/search/schema/catalog_flush.h"
 #include "frontend/write_client/write_submit.h"
 
 /*
@@ -418,10 +419,11 @@ add_group(struct batch_builder *batch, const void *source)
 	while (batch_cursor_next(&cursor, &command, &group_end))
 		/*
 		 * A worker runs clients' code, so it may write only their data
-		 * and libraries, and never users or settings.
+		 * and libraries, and flush indexes; never users or settings.
 		 */
 		if ((command.database >= set->commits->databases &&
 			!staged_key_is_target(&command) &&
+			!catalog_flush_matches(&command) &&
 			!command_is_on_functions(&command)) ||
 		    !staging_add(set->staging, &command, &cursor, batch))
 			return false;

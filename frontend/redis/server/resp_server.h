@@ -75,6 +75,9 @@ struct resp_server {
 	uint64_t save_refused_ms;
 	uint64_t rewrite_refused_ms;
 	struct tuning tuning;
+	/* For the FT commands: */
+	struct indexer_link *indexer;
+	struct catalog_counts *catalog_counts;
 };
 
 /* Makes a number of this worker one that no other worker of the node has. */

@@ -8,6 +8,8 @@
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_slots.h"
 
+#define NO_INDEX ": no such index"
+
 void
 resp_stats_init(struct resp_stats *stats)
 {
@@ -110,6 +112,9 @@ resp_stats_error(struct resp_stats *stats, struct resp_stat *stat,
 	const uint8_t *blank = memchr(text.data, ' ', text.size);
 	size_t size = blank != NULL ? (size_t)(blank - text.data) : 0;
 
+	/* "NAME: no such index" has a client's text in place of a code. */
+	if (memmem(text.data, text.size, NO_INDEX, strlen(NO_INDEX)) != NULL)
+		size = 0;
 	resp_stats_add_errors(stats, slice_of(text.data, size), 1);
 	if (stat != NULL)
 		resp_stat_row(stats, stat)->numbers[how]++;

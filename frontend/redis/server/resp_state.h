@@ -96,6 +96,8 @@ struct resp {
 	bool owes_all; /* there was no room to tell what is stale */
 	TAILQ_ENTRY(resp) target_link;
 	struct save_request *save; /* for which the command waits */
+	struct indexer_query *query; /* likewise */
+	struct catalog_commit *catalog_commit; /* a running FT.CREATE, say */
 };
 
 /* Whether the command at hand may wait for others: it is none of a MULTI. */

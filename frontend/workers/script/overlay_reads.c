@@ -232,6 +232,14 @@ reads_slots(void *context)
 	return tcp_store_slots(&overlay->snapshot);
 }
 
+static uint32_t
+reads_features(void *context)
+{
+	const struct overlay *overlay = context;
+
+	return tcp_store_features(&overlay->snapshot);
+}
+
 struct tcp_store
 overlay_reads(struct overlay *overlay)
 {
@@ -245,5 +253,6 @@ overlay_reads(struct overlay *overlay)
 	    .estimate = reads_estimate,
 	    .time = reads_time,
 	    .slots = reads_slots,
+	    .features = reads_features,
 	};
 }

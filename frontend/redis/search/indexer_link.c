@@ -1,0 +1,381 @@
+#include "frontend/redis/search/indexer_link.h"
+
+#include <sys/queue.h>
+
+#include "common/base/arithmetic.h"
+#include "common/base/failure_timeout.h"
+#include "common/base/mem.h"
+#include "common/base/mem_release.h"
+#include "common/base/text.h"
+#include "common/base/word.h"
+#include "common/codec/decimal.h"
+#include "common/ipc/ipc_client.h"
+#include "common/loop/loop.h"
+#include "common/os/path.h"
+#include "common/worker/settings.h"
+#include "frontend/core/session/session_stop.h"
+#include "frontend/core/worker/front.h"
+
+/* The indexer alternates between queries, so a short one passes long ones. */
+#define CONNECTIONS_MAX 8U
+
+#define PAUSE_MS_MIN 2U
+#define PAUSE_MS_MAX 50U
+
+/* A waiting query checks its deadline and its worker's stop this often. */
+#define POLL_MS 100U
+
+#define DEFAULT_TIMEOUT_MS 5000U
+
+/* The indexer may be down for this long, or late with a reply. */
+#define GRACE_MS failure_timeout(SILENCE_OF_WORKER, 5000)
+
+enum query_state {
+	QUERY_QUEUED, /* for a connection */
+	QUERY_SENT,
+	QUERY_PAUSED,
+	QUERY_ENDED,
+};
+
+struct connection {
+	struct indexer_link *link;
+	struct ipc_client *client;
+	uint64_t incarnation; /* of the indexer */
+	struct indexer_query *query; /* in flight; NULL after a cancellation */
+};
+
+struct indexer_link {
+	struct front *front;
+	struct connection connections[CONNECTIONS_MAX];
+	unsigned connection_count;
+	unsigned up_count;
+	uint64_t lost_ms; /* when a connection was last lost */
+	TAILQ_HEAD(, indexer_query) queue;
+};
+
+struct indexer_query {
+	struct indexer_link *link;
+	const struct session *session;
+	void (*on_done)(void *context);
+	void *context;
+	struct search_request request;
+	struct arena memory; /* of the request */
+	enum query_state state;
+	TAILQ_ENTRY(indexer_query) queue_link; /* while QUEUED */
+	struct connection *connection; /* while SENT */
+	struct loop_timer *timer;
+	uint64_t begun_ms;
+	uint64_t timeout_ms;
+	uint64_t pause_ms;
+	uint64_t lost_incarnation; /* the indexer that died with it; or 0 */
+	struct indexer_result result;
+};
+
+static void dispatch_queries(struct indexer_link *link);
+
+static uint64_t
+waited_ms(const struct indexer_query *query)
+{
+	return loop_now_ms(query->link->front->loop) - query->begun_ms;
+}
+
+static void
+move_query(struct indexer_query *query, enum query_state state)
+{
+	if (query->state == QUERY_QUEUED)
+		TAILQ_REMOVE(&query->link->queue, query, queue_link);
+	else if (query->state == QUERY_SENT)
+		query->connection->query = NULL;
+	query->state = state;
+	if (state == QUERY_QUEUED)
+		TAILQ_INSERT_TAIL(&query->link->queue, query, queue_link);
+}
+
+/* Reports the result from the timer, when no caller is using the queue. */
+static void
+end_query(struct indexer_query *query)
+{
+	move_query(query, QUERY_ENDED);
+	query->result.waited_ms = waited_ms(query);
+	loop_timer_start(query->timer, 0);
+}
+
+static void
+fail_query(struct indexer_query *query, enum status status, const char *reason)
+{
+	error_set(&query->result.error, status, "%s", reason);
+	end_query(query);
+}
+
+static void
+pause_query(struct indexer_query *query)
+{
+	move_query(query, QUERY_PAUSED);
+	loop_timer_start(query->timer, query->pause_ms);
+	query->pause_ms = u64_min(2 * query->pause_ms, PAUSE_MS_MAX);
+}
+
+static bool
+is_overdue(const struct indexer_query *query)
+{
+	return waited_ms(query) > query->timeout_ms + GRACE_MS;
+}
+
+/* Connections */
+
+static void
+on_ready(void *context, uint64_t incarnation)
+{
+	struct connection *connection = context;
+
+	connection->incarnation = incarnation;
+	connection->link->up_count++;
+	dispatch_queries(connection->link);
+}
+
+static void
+take_reply(
+    struct indexer_query *query, enum status status, struct slice payload)
+{
+	struct indexer_result *result = &query->result;
+
+	if (status == STATUS_BUSY) {
+		pause_query(query);
+		return;
+	}
+	if (status == STATUS_OK)
+		mem_release_move(&result->reply, payload);
+	else if (status == STATUS_CONFLICT && is_overdue(query))
+		error_set(&result->error, STATUS_BUSY,
+		    "the definition of the index keeps changing");
+	else
+		error_set(&result->error, status,
+		    "the indexer refused the query: %.*s",
+		    TEXT_SHOWN(payload, sizeof(result->error.text)));
+	end_query(query);
+}
+
+static void
+on_reply(void *context, enum status status, struct slice payload)
+{
+	struct connection *connection = context;
+
+	if (connection->query != NULL)
+		take_reply(connection->query, status, payload);
+	dispatch_queries(connection->link);
+}
+
+static void
+on_lost(void *context)
+{
+	struct connection *connection = context;
+	struct indexer_link *link = connection->link;
+	struct indexer_query *query = connection->query;
+
+	link->up_count--;
+	link->lost_ms = loop_now_ms(link->front->loop);
+	if (query == NULL)
+		return;
+	/* The query may be the cause, so clients must not retry it either. */
+	if (query->lost_incarnation != 0 &&
+	    query->lost_incarnation != connection->incarnation) {
+		fail_query(query, STATUS_IO,
+		    "the indexer exited twice during this query; see the "
+		    "node's log");
+		return;
+	}
+	query->lost_incarnation = connection->incarnation;
+	pause_query(query);
+}
+
+static enum status
+add_connection(struct indexer_link *link, struct error *err)
+{
+	struct connection *connection =
+	    &link->connections[link->connection_count];
+	char path[PATH_BYTES_MAX];
+	const struct ipc_client_options options = {.path = path,
+	    .on_ready = on_ready,
+	    .on_reply = on_reply,
+	    .on_lost = on_lost,
+	    .context = connection};
+
+	path_join(path, settings_string(link->front->settings, "runtime_dir"),
+	    SEARCH_SOCKET_NAME);
+	connection->link = link;
+	if (ipc_client_create(link->front->loop, &options, &connection->client,
+		err) != STATUS_OK)
+		return err->code;
+	link->connection_count++;
+	return STATUS_OK;
+}
+
+static void
+send_query(struct connection *connection, struct indexer_query *query)
+{
+	struct buffer payload = {0};
+
+	move_query(query, QUERY_SENT);
+	query->connection = connection;
+	connection->query = query;
+	query->request.waited_ms = waited_ms(query);
+	search_request_encode(&payload, &query->request);
+	ipc_client_send(connection->client, IPC_SEARCH, buffer_slice(&payload));
+	buffer_deinit(&payload);
+}
+
+static void
+dispatch_queries(struct indexer_link *link)
+{
+	struct indexer_query *query = TAILQ_FIRST(&link->queue);
+
+	for (unsigned i = 0; query != NULL && i < link->connection_count; i++) {
+		if (ipc_client_is_ready(link->connections[i].client))
+			send_query(&link->connections[i], query);
+		query = TAILQ_FIRST(&link->queue);
+	}
+	if (query != NULL && link->up_count == link->connection_count &&
+	    link->connection_count < CONNECTIONS_MAX &&
+	    add_connection(link, &query->result.error) != STATUS_OK)
+		end_query(query);
+}
+
+struct indexer_link *
+indexer_link_create(struct front *front)
+{
+	struct indexer_link *link = mem_new(sizeof(*link));
+
+	link->front = front;
+	TAILQ_INIT(&link->queue);
+	return link;
+}
+
+void
+indexer_link_close(struct indexer_link *link)
+{
+	if (link == NULL)
+		return;
+	for (unsigned i = 0; i < link->connection_count; i++)
+		ipc_client_close(link->connections[i].client);
+	mem_free(link);
+}
+
+/* Queries */
+
+static void
+queue_query(struct indexer_query *query)
+{
+	move_query(query, QUERY_QUEUED);
+	loop_timer_start(query->timer, POLL_MS);
+	dispatch_queries(query->link);
+}
+
+static void
+on_timer(void *context)
+{
+	struct indexer_query *query = context;
+	const struct indexer_link *link = query->link;
+	uint64_t down_ms = loop_now_ms(link->front->loop) -
+	    u64_max(link->lost_ms, query->begun_ms);
+
+	if (query->state == QUERY_ENDED)
+		query->on_done(query->context);
+	else if (session_stop_interrupts(query->session))
+		fail_query(
+		    query, STATUS_SHUTDOWN, "this worker is being restarted");
+	else if (link->up_count == 0 && down_ms > GRACE_MS)
+		fail_query(query, STATUS_UNAVAILABLE,
+		    "the indexer is down; see the node's log");
+	else if (is_overdue(query))
+		fail_query(query, STATUS_TIMEOUT,
+		    "the indexer did not answer in time");
+	else if (query->state == QUERY_PAUSED)
+		queue_query(query);
+	else
+		loop_timer_start(query->timer, POLL_MS);
+}
+
+/*
+ * Returns an upper bound of the query's TIMEOUT. Only the indexer parses the
+ * arguments, so the word may also be the name of a field or a parameter.
+ */
+static uint64_t
+find_timeout_ms(const struct search_request *request)
+{
+	uint64_t longest = DEFAULT_TIMEOUT_MS;
+	int64_t ms;
+
+	for (size_t i = 1; i < request->word_count; i++)
+		if (slice_is_word(request->words[i - 1], "TIMEOUT") &&
+		    decimal_parse(request->words[i], &ms) && ms >= 0)
+			longest = u64_max(longest,
+			    ms > 0 ? (uint64_t)ms
+				   : request->request_timeout_ms);
+	return longest;
+}
+
+static enum status
+copy_request(struct indexer_query *query, const struct search_request *request,
+    struct error *err)
+{
+	size_t size = request->word_count * sizeof(struct slice);
+	struct slice *words;
+
+	for (size_t i = 0; i < request->word_count; i++)
+		size += request->words[i].size;
+	if (size > SEARCH_REQUEST_BYTES_MAX)
+		return error_set(err, STATUS_INVALID,
+		    "the arguments of a query have at most %u MiB",
+		    SEARCH_REQUEST_BYTES_MAX >> 20);
+	words = arena_new(&query->memory, request->word_count * sizeof(*words));
+	for (size_t i = 0; i < request->word_count; i++)
+		words[i] = arena_dup(&query->memory, request->words[i]);
+	query->request = *request;
+	query->request.index = arena_dup(&query->memory, request->index);
+	query->request.words = words;
+	query->request.request_timeout_ms =
+	    query->link->front->limits.request_ms;
+	query->timeout_ms = find_timeout_ms(&query->request);
+	return STATUS_OK;
+}
+
+struct indexer_query *
+indexer_query_start(struct indexer_link *link,
+    const struct search_request *request, const struct session *session,
+    void (*on_done)(void *context), void *context)
+{
+	struct indexer_query *query = mem_new(sizeof(*query));
+	struct loop *loop = link->front->loop;
+
+	*query = (struct indexer_query){.link = link,
+	    .session = session,
+	    .on_done = on_done,
+	    .context = context,
+	    .state = QUERY_PAUSED,
+	    .timer = loop_timer_create(loop, on_timer, query),
+	    .begun_ms = loop_now_ms(loop) - request->waited_ms,
+	    .pause_ms = PAUSE_MS_MIN};
+	if (copy_request(query, request, &query->result.error) == STATUS_OK)
+		queue_query(query);
+	else
+		end_query(query);
+	return query;
+}
+
+const struct indexer_result *
+indexer_query_result(const struct indexer_query *query)
+{
+	return query->state == QUERY_ENDED ? &query->result : NULL;
+}
+
+void
+indexer_query_close(struct indexer_query *query)
+{
+	if (query == NULL)
+		return;
+	move_query(query, QUERY_ENDED);
+	loop_timer_close(query->timer);
+	buffer_deinit(&query->result.reply);
+	arena_deinit(&query->memory);
+	mem_free(query);
+}

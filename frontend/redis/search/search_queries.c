@@ -1,0 +1,181 @@
+#include "frontend/redis/search/search_queries.h"
+
+#include "common/base/mem_release.h"
+#include "common/codec/checksum.h"
+#include "frontend/core/session/refusals.h"
+#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/search/catalog_plan.h"
+#include "frontend/redis/search/indexer_link.h"
+#include "frontend/redis/server/resp_server.h"
+#include "frontend/redis/server/resp_state.h"
+
+#define NAME_SHOWN_BYTES 256
+
+struct index_names {
+	struct catalog catalog;
+	const struct user *user;
+	struct buffer items;
+	size_t count;
+};
+
+enum answer
+search_deny(struct resp_call *call, struct slice name)
+{
+	refusals_note(call->identity, ACCESS_NO_KEY, REFUSED_ALONE, name,
+	    slice_of_string(identity_name(call->identity)));
+	resp_write_error(call->out, SEARCH_ERROR_NO_RIGHTS);
+	return ANSWER_DENIED;
+}
+
+bool
+search_query_is_repeatable(const struct resp *resp)
+{
+	return resp->query != NULL && !resp_is_called(&resp->call, "ft.cursor");
+}
+
+static void
+wake_session(void *session)
+{
+	session_wake(session);
+}
+
+/* request->index is still the client's word, which may be an alias. */
+static enum answer
+start_query(
+    struct resp *resp, struct catalog *catalog, struct search_request *request)
+{
+	struct resp_call *call = &resp->call;
+	struct catalog_entry index;
+	struct error err;
+	const struct user *user = identity_rights(call->identity, &err);
+
+	if (user == NULL || catalog_check_whole(catalog, &err) != STATUS_OK ||
+	    catalog_resolve(catalog, request->index, &index, &err) != STATUS_OK)
+		return resp_reply_failure(call, &err);
+	/* Client libraries match both texts. */
+	if (index.sequence == 0 && request->verb == SEARCH_INFO)
+		return resp_refuse(call, "Unknown index name");
+	if (index.sequence == 0)
+		return resp_refuse(call, "%.*s: no such index",
+		    TEXT_SHOWN(request->index, NAME_SHOWN_BYTES));
+	if (!catalog_allows(catalog, user, index.value, KEY_READ))
+		return search_deny(call, request->index);
+	request->index = index.name;
+	request->definition_hash = hash64(index.value);
+	/* The end of the task closes the query. */
+	resp->task.is_started = true;
+	resp->query = indexer_query_start(resp->tcp->resp->indexer, request,
+	    resp->session, wake_session, resp->session);
+	return ANSWER_WAITS;
+}
+
+static enum answer
+write_result(struct resp *resp, const struct indexer_result *result)
+{
+	if (result->error.code != STATUS_OK)
+		return resp_reply_failure(&resp->call, &result->error);
+	mem_release_move(resp->call.out, buffer_slice(&result->reply));
+	/* Without memory for another reply, the session repeats the query. */
+	return search_query_is_repeatable(resp) ? ANSWER_REPLIED : ANSWER_DONE;
+}
+
+/* `position` is that of the argument with the index's name. */
+static enum answer
+run_query(struct resp_call *call, enum search_verb verb, uint32_t position)
+{
+	struct resp *resp = resp_of(call);
+	struct catalog catalog = {
+	    .reader = &resp->tcp->reader, .database = call->database};
+	struct search_request request = {.verb = verb,
+	    .protocol = (uint8_t)resp_protocol(call),
+	    .database = call->database,
+	    .index = call->arguments[position],
+	    .words = call->arguments + position + 1,
+	    .word_count = call->count - position - 1};
+	enum answer answer;
+
+	if (resp->query != NULL) {
+		const struct indexer_result *result =
+		    indexer_query_result(resp->query);
+
+		if (result == NULL)
+			return ANSWER_WAITS;
+		if (result->error.code != STATUS_CONFLICT)
+			return write_result(resp, result);
+		request.waited_ms = result->waited_ms;
+		indexer_query_close(resp->query);
+		resp->query = NULL;
+	}
+	answer = start_query(resp, &catalog, &request);
+	catalog_deinit(&catalog);
+	return answer;
+}
+
+enum answer
+resp_run_ft_search(struct resp_call *call)
+{
+	return run_query(call, SEARCH_SEARCH, 1);
+}
+
+enum answer
+resp_run_ft_aggregate(struct resp_call *call)
+{
+	return run_query(call, SEARCH_AGGREGATE, 1);
+}
+
+enum answer
+resp_run_ft_cursor(struct resp_call *call)
+{
+	if (resp_is_word(call->arguments[1], "read"))
+		return run_query(call, SEARCH_CURSOR_READ, 2);
+	if (resp_is_word(call->arguments[1], "del"))
+		return run_query(call, SEARCH_CURSOR_DEL, 2);
+	return resp_refuse(call, "ERR FT.CURSOR %.*s is not supported",
+	    TEXT_SHOWN(call->arguments[1], NAME_SHOWN_BYTES));
+}
+
+enum answer
+resp_run_ft_info(struct resp_call *call)
+{
+	return run_query(call, SEARCH_INFO, 1);
+}
+
+enum answer
+resp_run_ft_tagvals(struct resp_call *call)
+{
+	return run_query(call, SEARCH_TAGVALS, 1);
+}
+
+static void
+add_name(void *context, const struct catalog_entry *index)
+{
+	struct index_names *names = context;
+
+	if (!catalog_allows(
+		&names->catalog, names->user, index->value, KEY_READ))
+		return;
+	resp_write_bulk(&names->items, index->name);
+	names->count++;
+}
+
+enum answer
+resp_run_ft_list(struct resp_call *call)
+{
+	struct error err;
+	struct index_names names = {
+	    .catalog = {.reader = &resp_of(call)->tcp->reader,
+		.database = call->database},
+	    .user = identity_rights(call->identity, &err)};
+
+	if (names.user != NULL &&
+	    catalog_list(&names.catalog, CATALOG_INDEX, add_name, &names,
+		&err) == STATUS_OK) {
+		resp_write_set(call->out, resp_protocol(call), names.count);
+		buffer_append_slice(call->out, buffer_slice(&names.items));
+	} else {
+		resp_read_fail(&err, call->out);
+	}
+	buffer_deinit(&names.items);
+	catalog_deinit(&names.catalog);
+	return ANSWER_REPLIED;
+}
