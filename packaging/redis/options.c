@@ -42,7 +42,7 @@ static const struct redis_option options[] = {
 	"run 'ACL SETUSER default -COMMAND'",
 	NULL},
     {"loadmodule", OPTION_REFUSED,
-	"modules are not supported, except that JSON is built in", NULL},
+	"modules are not supported, except the built-in JSON and search", NULL},
 
     {.kind = OPTION_IGNORED,
 	.patterns = "appendfsync",
@@ -101,13 +101,14 @@ options_find(const char *name)
 }
 
 bool
-options_is_json_module(const char *path)
+options_is_built_in(const char *path)
 {
 	const char *slash = strrchr(path, '/');
 	struct slice name = slice_of_string(slash != NULL ? slash + 1 : path);
 
-	/* Redis has rejson.so or librejson.so, and Valkey libjson.so. */
+	/* Redis has rejson.so and redisearch.so, and Valkey libjson.so. */
 	(void)text_take(&name, "lib");
-	(void)text_take(&name, "re");
-	return slice_equal(name, slice_of_string("json.so"));
+	(void)(text_take(&name, "redi") || text_take(&name, "re"));
+	return slice_equal(name, slice_of_string("json.so")) ||
+	    slice_equal(name, slice_of_string("search.so"));
 }

@@ -24,6 +24,6 @@ struct redis_option {
 const struct redis_option *options_find(const char *name);
 
 /* Returns true if `loadmodule` with this path asks for what is built in. */
-bool options_is_json_module(const char *path);
+bool options_is_built_in(const char *path);
 
 #endif

@@ -26,11 +26,11 @@ struct translator {
 
 /* Such a directive has no effect, and must not hide another `loadmodule`. */
 static bool
-loads_json(const struct directive *directive)
+loads_built_in(const struct directive *directive)
 {
 	return strcmp(directive->name, "loadmodule") == 0 &&
 	    directive->word_count > 0 &&
-	    options_is_json_module((const char *)directive->words.data);
+	    options_is_built_in((const char *)directive->words.data);
 }
 
 static const struct directive *
@@ -41,7 +41,7 @@ find_last(const struct directives *directives, const char *name)
 
 	TAILQ_FOREACH(directive, &directives->list, link)
 		if (strcmp(directive->name, name) == 0 &&
-		    !loads_json(directive))
+		    !loads_built_in(directive))
 			last = directive;
 	return last;
 }

@@ -53,6 +53,8 @@ for package; do
 		    'HTTP_PARSER_VERSION_MINOR >= 9'
 		;;
 	libexpat1-dev) need_header "expat 2" expat.h ;;
+	libstemmer-dev) need_header "Snowball's libstemmer 2.2" libstemmer.h ;;
+	libutf8proc-dev) need_header "utf8proc 2" utf8proc.h ;;
 	libjansson-dev)
 		need_header "jansson 2.13 or later" jansson.h \
 		    'JANSSON_VERSION_HEX >= 0x020d00'
