@@ -150,6 +150,10 @@ scripts:
   workers: 2
   timeout: 5s
 
+search:
+  # Maximum number of documents in one file of an index (FT.CREATE).
+  segment_documents: 65536
+
 metrics:
   # Prometheus metrics, health and the status page. Flag -metrics-addr,
   # KVSTORE_METRICS_ADDR.

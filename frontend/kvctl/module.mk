@@ -43,7 +43,7 @@ $(call library,frontend/kvctl,\
     live/live_switch.c live/redis_check.c live/source_check.c \
     loader/import_run.c loader/import_targets.c \
     node/doctor.c node/limit_verbs.c \
-    node/node_verbs.c node/worker_restart.c node/table_verbs.c node/user_verbs.c \
+    node/index_verbs.c node/node_verbs.c node/worker_restart.c node/table_verbs.c node/user_verbs.c \
     shard/local_shard.c shard/shard_change.c \
     shard/byte_balance.c shard/move_backlog.c shard/move_sizes.c \
     shard/move_cancel.c shard/move_checks.c shard/move_meter.c shard/move_plan.c \

@@ -38,9 +38,10 @@
 #define FRONTEND 4u
 #define EXPORTER 8u
 #define SHARDER 16u
+#define INDEXER 32u
 #define DIALERS (REPLICATOR | SHARDER)
 #define WRITERS (STORAGED | REPLICATOR)
-#define ALL (WRITERS | FRONTEND | EXPORTER | SHARDER)
+#define ALL (WRITERS | FRONTEND | EXPORTER | SHARDER | INDEXER)
 
 /* Sanitizers need some of what is taken away, in all roles. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
@@ -59,6 +60,7 @@ static const struct {
     {"tcp", FRONTEND},
     {"exporter", EXPORTER},
     {"sharder", SHARDER},
+    {"indexer", INDEXER},
 };
 
 /* Folders with a file "old" each, and what was open before. */
@@ -113,6 +115,15 @@ static int
 write_own_metrics(void)
 {
 	return open_as(runtime, "it.metrics", O_RDWR | O_CREAT | O_TRUNC);
+}
+
+static int
+make_index_files(void)
+{
+	int errnum = open_as(data, "index/new", O_WRONLY | O_CREAT);
+
+	return errnum != 0 ? errnum
+			   : open_as(runtime, "index/new", O_WRONLY | O_CREAT);
 }
 
 static int
@@ -391,22 +402,24 @@ static const struct {
     {"read elsewhere", read_elsewhere, ALL, 0, 0},
     {"write data", write_data, WRITERS, 1, 0},
     {"write runtime", write_runtime, WRITERS, 1, 0},
-    {"write its metrics", write_own_metrics, WRITERS | FRONTEND | SHARDER, 0,
+    {"write its metrics", write_own_metrics, WRITERS | FRONTEND | SHARDER, 1,
 	0},
     {"write elsewhere", write_elsewhere, 0, 2, 0},
     {"empty elsewhere", empty_elsewhere, 0, 0, 0},
     {"empty by both bits", empty_by_both_bits, 0, 0, 0},
     {"make in data", make_in_data, WRITERS, 1, 0},
+    {"make index files", make_index_files, WRITERS | INDEXER, 1, 0},
     {"make elsewhere", make_elsewhere, 0, 2, 0},
-    {"move within data", move_within_data, WRITERS, 0, 0},
+    {"move within data", move_within_data, WRITERS, 1, 0},
     {"remove elsewhere", remove_elsewhere, 0, 2, 0},
-    {"open a UNIX socket", open_unix, WRITERS | FRONTEND | SHARDER, 0, 0},
+    {"open a UNIX socket", open_unix, ALL & ~EXPORTER, 0, 0},
     {"open a TCP socket", open_tcp, DIALERS, 0, 0},
     {"find an interface", find_interface, DIALERS, 0, 0},
     {"listen in runtime", listen_unix, WRITERS, 0, 0},
     {"connect by TCP", connect_inherited, DIALERS, 4, 0},
     /* Not every Landlock looks at this. */
-    {"connect by sending", connect_by_sending, DIALERS, 0, STORAGED | FRONTEND},
+    {"connect by sending", connect_by_sending, DIALERS, 0,
+	STORAGED | FRONTEND | INDEXER},
     {"run a program", run_program, 0, 0, 0},
     {"start a process", start_process, 0, 0, SANITIZED},
     {"spawn a program", spawn_program, 0, 0, SANITIZED},
@@ -482,14 +495,16 @@ make_folder(char out[PATH_BYTES_MAX], const char *name)
 static int
 begin(void)
 {
-	char shard[PATH_BYTES_MAX];
+	char inner[PATH_BYTES_MAX];
 	socklen_t size = sizeof(listener);
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	scratch_init(&scratch);
 	make_folder(data, "data");
-	make_folder(shard, "data/shard-0");
+	make_folder(inner, "data/shard-0");
 	make_folder(runtime, "runtime");
+	make_folder(inner, "data/index");
+	make_folder(inner, "runtime/index");
 	make_folder(elsewhere, "elsewhere");
 	make_file(data);
 	make_file(runtime);
@@ -596,6 +611,7 @@ rank_tells_what_a_process_may_ask(void)
 	CU_ASSERT_TRUE(is_restricted_as("storaged", PROCESS_WORKER));
 	CU_ASSERT_TRUE(is_restricted_as("replicator", PROCESS_WORKER));
 	CU_ASSERT_TRUE(is_restricted_as("tcp", PROCESS_FRONTEND));
+	CU_ASSERT_TRUE(is_restricted_as("indexer", PROCESS_READER));
 	CU_ASSERT_TRUE(is_restricted_as("exporter", PROCESS_FRONTEND));
 	close(listening);
 	scratch_deinit(&scratch);

@@ -17,6 +17,7 @@
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/connect/sink.h"
 #include "frontend/kvctl/cli/time_text.h"
+#include "frontend/kvctl/node/index_verbs.h"
 #include "frontend/kvctl/node/limit_verbs.h"
 
 #define STORE_TIMEOUT_MS failure_timeout(SILENCE_OF_WORKER, 2000)
@@ -180,6 +181,8 @@ look_closer(const struct kvctl *kvctl, json_t *answer)
 		json_object_get(json_object_get(answer, "store"), "databases"),
 		cluster));
 	json_decref(cluster);
+	if (has_worker(answer, "indexer"))
+		index_add_warning(answer, json_object_get(answer, "warnings"));
 	if (which == WRITES)
 		return which;
 	json_object_set_new(answer, "writes", json_string(writes[which].word));

@@ -67,6 +67,27 @@ groups:
     annotations:
       summary: "consumers in database {{ $labels.db }} have {{ $value }} entries
         to process: see XINFO GROUPS {{ $labels.stream }}"
+  - alert: KvstoreIndexerDown
+    expr: avg_over_time(kvstore_indexer_up[5m]) < 0.5
+    for: 1m
+    labels: {severity: page}
+    annotations:
+      summary: "{{ $labels.instance }} answers no FT.SEARCH: see kvctl status"
+  # Raise the limit if your largest index takes longer to build.
+  - alert: KvstoreIndexBehind
+    expr: max without (db, index) (kvstore_index_stalled > 0 or
+      kvstore_index_lag_seconds > 300)
+    for: 1m
+    labels: {severity: page}
+    annotations:
+      summary: "{{ $labels.instance }} has an index that cannot answer: see
+        kvctl index list"
+  - alert: KvstoreDocumentsNotIndexed
+    expr: max without (instance) (kvstore_index_failed_documents) > 0
+    for: 10m
+    labels: {severity: ticket}
+    annotations:
+      summary: "index {{ $labels.index }} omits documents: see FT.INFO"
 - name: kvstore-cluster
   rules:
   - alert: KvstoreNoLeader

@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "common/base/check.h"
+#include "common/base/text.h"
 #include "common/ipc/cluster_report.h"
+#include "common/ipc/index_status.h"
 #include "frontend/workers/exporter/worker_metrics.h"
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -261,6 +263,23 @@ check_limits(const struct node_state *node, struct health *health)
 		*check_add(health, check.name) = check;
 }
 
+/* Only a warning, because all other commands work without the indexes. */
+static void
+check_indexes(const struct node_indexes *indexes, struct health *health)
+{
+	struct health_check check = {.name = "search",
+	    .passes = true,
+	    .warns = true,
+	    .reason = INDEX_STATUS_UNKNOWN,
+	    .command = "kvctl index list"};
+
+	if (indexes->is_known)
+		text_copy(check.reason, sizeof(check.reason),
+		    buffer_slice(&indexes->problem));
+	if (check.reason[0] != '\0')
+		*check_add(health, check.name) = check;
+}
+
 static bool
 all_checks_pass(const struct health *health)
 {
@@ -279,6 +298,8 @@ health_judge(const struct node_state *node, struct health *out)
 	judge_reads(&node->store, check_add(out, "reads"));
 	judge_writes(node, check_add(out, "writes"));
 	check_limits(node, out);
+	if (health_has_role(node, ROLE_INDEXER))
+		check_indexes(&node->indexes, out);
 	if (health_has_role(node, ROLE_ARCHIVER))
 		judge_archive(node, check_add(out, "archive"));
 	if (health_has_role(node, ROLE_REPLICATOR)) {

@@ -27,7 +27,7 @@
 #define ROLE_SCRIPT "script"
 #define ROLE_SHARDER "sharder"
 
-#define HEALTH_CHECKS_MAX 12
+#define HEALTH_CHECKS_MAX 13
 #define HEALTH_REASON_BYTES_MAX 320
 
 struct health_check {

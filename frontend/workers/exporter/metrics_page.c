@@ -64,6 +64,11 @@ node_append(struct buffer *out, const struct node_state *node)
 
 	backup_metrics_append(out, &node->backup_targets);
 
+	gauge_append(out, "kvstore_indexer_up", &labels, node->indexes.is_known,
+	    "Whether the indexer is up, and reports the state of the indexes.");
+	if (node->indexes.is_known)
+		buffer_append_slice(out, buffer_slice(&node->indexes.metrics));
+
 	exposition_family(out, "kvstore_ready", EXPOSITION_GAUGE,
 	    "Whether each check of /readyz passes.");
 	for (size_t i = 0; i < health.check_count; i++) {

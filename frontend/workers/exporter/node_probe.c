@@ -4,6 +4,7 @@
 
 #include "common/base/mem.h"
 #include "common/base/version.h"
+#include "common/ipc/index_status.h"
 #include "common/log/log.h"
 #include "common/lsm/view/view_path.h"
 #include "common/lsm/view/view_reader.h"
@@ -15,6 +16,7 @@
 #include "common/quota/usage_page.h"
 #include "common/store/backup_status.h"
 #include "common/store/store_layout.h"
+#include "frontend/workers/exporter/health.h"
 #include "frontend/workers/exporter/history.h"
 #include "frontend/workers/exporter/shard_source.h"
 
@@ -170,6 +172,30 @@ look_at_store(struct node_probe *probe, struct node_store *store)
 	view_reader_rest(probe->reader);
 }
 
+static void
+forget_indexes(struct node_indexes *indexes)
+{
+	buffer_deinit(&indexes->summary);
+	buffer_deinit(&indexes->metrics);
+	buffer_deinit(&indexes->problem);
+}
+
+static void
+read_indexes(const struct node_probe *probe, struct node_indexes *out)
+{
+	const char *folder = probe->options.runtime_directory;
+	bool is_up = false;
+
+	for (size_t i = 0; i < probe->state.worker_count; i++)
+		if (strcmp(probe->workers[i].role, ROLE_INDEXER) == 0)
+			is_up = probe->workers[i].worker.up;
+	forget_indexes(out);
+	out->is_known = is_up &&
+	    index_status_read(folder, INDEX_STATUS_SUMMARY, &out->summary) &&
+	    index_status_read(folder, INDEX_STATUS_METRICS, &out->metrics) &&
+	    index_status_read(folder, INDEX_STATUS_PROBLEM, &out->problem);
+}
+
 void
 node_probe_set_certificate_end(struct node_probe *probe, uint64_t end_s)
 {
@@ -195,6 +221,7 @@ node_probe_look(struct node_probe *probe)
 		process_usage_read(
 		    probe->workers[i].worker.pid, &probe->workers[i].usage);
 	look_at_store(probe, &state->store);
+	read_indexes(probe, &state->indexes);
 	usage_reader_refresh(&probe->usage);
 	state->store.view = probe->reader;
 	shard_source_read(&probe->shards, state, &state->shards);
@@ -232,6 +259,7 @@ node_probe_close(struct node_probe *probe)
 	for (size_t i = 0; i < probe->state.worker_count; i++)
 		metrics_segment_close(probe->workers[i].segment);
 	backup_target_list_deinit(&probe->state.backup_targets);
+	forget_indexes(&probe->state.indexes);
 	history_close(probe->history);
 	buffer_deinit(&probe->cluster);
 	mem_free(probe->workers);

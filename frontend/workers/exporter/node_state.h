@@ -46,6 +46,14 @@ struct node_store {
 	unsigned database_count; /* 0 if the view cannot be read */
 };
 
+/* The files of common/ipc/index_status.h. */
+struct node_indexes {
+	bool is_known; /* the indexer is up, and they are fresh */
+	struct buffer summary;
+	struct buffer metrics;
+	struct buffer problem;
+};
+
 struct node_state {
 	const char *version;
 	const char *node_id;
@@ -61,6 +69,7 @@ struct node_state {
 	const struct node_worker *workers;
 	size_t worker_count;
 	struct node_store store;
+	struct node_indexes indexes;
 	struct shard_view shards;
 	const struct database_figures *databases; /* borrowed */
 	size_t database_count;

@@ -192,6 +192,10 @@ status_report_append(
 	key_report_append(out, node->store.view, node->store.database_count);
 	buffer_printf(out, ",\"imports\":");
 	import_report_append(out, node->store.view, node->store.database_count);
+	if (node->indexes.is_known) {
+		buffer_printf(out, ",\"indexes\":");
+		buffer_append_slice(out, buffer_slice(&node->indexes.summary));
+	}
 	commands_append(out, node);
 	backup_append(out, node);
 	buffer_printf(out, ",\"is_in_cluster\":%s,\"cluster\":",

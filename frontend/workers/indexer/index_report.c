@@ -44,6 +44,7 @@ enum gauge {
 struct row {
 	const struct index_figures *figures;
 	const char *name; /* printable */
+	const char *error; /* likewise, or NULL */
 	enum index_state state;
 };
 
@@ -116,7 +117,7 @@ append_list(struct buffer *out, const struct row *rows, size_t count)
 		    figures->disk_bytes, figures->memory_bytes,
 		    figures->lag_ms);
 		if (figures->error != NULL)
-			json_member_text(out, "note", figures->error);
+			json_member_text(out, "note", rows[i].error);
 		else if (figures->is_reconciling)
 			buffer_printf(out, ",\"note\":\"%d %% done\"",
 			    (int)(100 * figures->progress));
@@ -136,7 +137,7 @@ append_summary(struct buffer *out, const struct row *rows, size_t count)
 static void
 append_problem(struct buffer *out, const struct row *rows, size_t count)
 {
-	const struct index_figures *first = NULL;
+	const struct row *first = NULL;
 	size_t affected = 0;
 
 	for (size_t i = 0; i < count; i++) {
@@ -145,7 +146,7 @@ append_problem(struct buffer *out, const struct row *rows, size_t count)
 		if (figures->error == NULL && figures->lag_ms < LAGGING_MS)
 			continue;
 		if (affected++ == 0)
-			first = figures;
+			first = &rows[i];
 	}
 	if (first == NULL)
 		return;
@@ -155,7 +156,7 @@ append_problem(struct buffer *out, const struct row *rows, size_t count)
 		buffer_printf(out, "%s", first->error);
 	else
 		buffer_printf(out, "%s for %" PRIu64 " s",
-		    state_names[find_state(first)], first->lag_ms / 1000);
+		    state_names[first->state], first->figures->lag_ms / 1000);
 }
 
 /* Several indexes have the sum of their values, or their greatest lag. */
@@ -266,6 +267,10 @@ index_report_publish(const char *runtime_directory,
 	for (size_t i = 0; i < count; i++)
 		rows[i] = (struct row){.figures = &figures[i],
 		    .name = group_stats_label(figures[i].name, &names),
+		    .error = figures[i].error == NULL
+			? NULL
+			: group_stats_label(
+			      slice_of_string(figures[i].error), &names),
 		    .state = find_state(&figures[i])};
 	qsort(rows, count, sizeof(*rows), compare_rows);
 	if (write_files(runtime_directory, rows, count, &err) != STATUS_OK)

@@ -53,6 +53,18 @@ automatic_workers_follow_processors_and_memory(void)
 }
 
 static void
+the_indexers_share_grows_with_the_limit(void)
+{
+	struct config config;
+
+	config_init(&config);
+	CU_ASSERT_EQUAL(plan_of(&config, 64 * MIB, 2).indexer_bytes, 8 * MIB);
+	CU_ASSERT(plan_of(&config, 256000000, 2).indexer_bytes >= 24 * MIB);
+	CU_ASSERT(plan_of(&config, 8 * GIB, 8).indexer_bytes >= 768 * MIB);
+	config_deinit(&config);
+}
+
+static void
 every_limit_from_the_minimum_fits_its_plan(void)
 {
 	struct config config;
@@ -150,6 +162,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(automatic_workers_follow_processors_and_memory),
+	    SUITE_CASE(the_indexers_share_grows_with_the_limit),
 	    SUITE_CASE(every_limit_from_the_minimum_fits_its_plan),
 	    SUITE_CASE(small_limits_get_small_hashes_and_memtables),
 	    SUITE_CASE(only_sizes_up_to_their_defaults_are_lowered),

@@ -48,10 +48,10 @@ plan_of(const char *http_workers, const char *tcp_workers,
 static void
 workers_follow_the_configuration_storaged_first(void)
 {
-	static const char *const names[] = {
-	    "storaged-0", "script-0", "http-0", "http-1", "tcp-0", "exporter"};
+	static const char *const names[] = {"storaged-0", "script-0", "http-0",
+	    "http-1", "tcp-0", "indexer", "exporter"};
 	static const char *const programs[] = {"storaged", "script", "frontend",
-	    "frontend", "frontend", "exporter"};
+	    "frontend", "frontend", "indexer", "exporter"};
 	struct plan *plan = plan_of("2", "1", "1", ":2112");
 
 	CU_ASSERT_EQUAL_FATAL(plan->worker_count, SUITE_COUNT(names));
@@ -271,7 +271,7 @@ doors_that_are_off_have_no_workers(void)
 	set(&config, CONFIG_TCP_ADDR, "off");
 	set(&config, CONFIG_METRICS_ADDR, "off");
 	plan = plan_create(&config, &facts);
-	CU_ASSERT_EQUAL(plan->worker_count, 1);
+	CU_ASSERT_EQUAL(plan->worker_count, 2);
 	CU_ASSERT_EQUAL(plan->workers[0].role, WORKER_STORAGED);
 	plan_close(plan);
 	config_deinit(&config);
@@ -304,7 +304,9 @@ in_a_cluster_the_replicator_has_the_sink(void)
 	set(&config, CONFIG_PEERS, "b:10002");
 	set(&config, CONFIG_QUORUM_SIZE, "2");
 	plan = plan_create(&config, &facts);
-	CU_ASSERT_EQUAL_FATAL(plan->worker_count, 6);
+	CU_ASSERT_EQUAL_FATAL(plan->worker_count, 7);
+	CU_ASSERT_STRING_EQUAL(plan->workers[5].name, "indexer");
+	CU_ASSERT_STRING_EQUAL(setting_of(plan, 5, "replicated"), "1");
 	CU_ASSERT_EQUAL(plan->workers[1].role, WORKER_REPLICATOR);
 	CU_ASSERT_STRING_EQUAL(
 	    setting_of(plan, 0, "sink"), "/r/storaged-0.sock");
@@ -331,7 +333,7 @@ one_script_worker_remains_without_lua(void)
 	config_init(&config);
 	set(&config, CONFIG_SCRIPT_WORKERS, "0");
 	plan = plan_create(&config, &facts);
-	CU_ASSERT_EQUAL_FATAL(plan->worker_count, 5);
+	CU_ASSERT_EQUAL_FATAL(plan->worker_count, 6);
 	CU_ASSERT_STRING_EQUAL(plan->workers[1].name, "script-0");
 	CU_ASSERT_STRING_EQUAL(setting_of(plan, 3, "script_workers"), "1");
 	CU_ASSERT_STRING_EQUAL(setting_of(plan, 3, "scripts"), "0");

@@ -41,11 +41,14 @@
  * @typedef {{database: number, keys: number, is_exact: boolean}} KeyCount
  * @typedef {{target: string, restorable_s: number, checked_s: number,
  *     problem: string}} Target
+ * @typedef {{count: number, first: {name: string, db: number, state: string,
+ *     documents: number, failures: number, disk_bytes: number, lag_ms: number,
+ *     note?: string}[]}} Indexes
  * @typedef {{is_ready: boolean, node: string, version: string,
  *     commit: string, store_id: string, now_ms: number, advice: Advice[],
  *     workers: Worker[], store: Store, databases: Database[],
  *     commands: Command[], imports: Import[], key_counts: KeyCount[],
- *     http_addr?: string, largest_slots?: LargestSlots,
+ *     http_addr?: string, largest_slots?: LargestSlots, indexes?: Indexes,
  *     backup: {last_s: number, archived_s?: number, targets: Target[]},
  *     is_in_cluster: boolean, cluster: Cluster | null,
  *     deployment: Deployment | null, history: History}} Status
@@ -544,6 +547,19 @@ function describeDatabases(now) {
 			"The size of a database without a limit is updated occasionally.")];
 }
 
+/** @param {Indexes} indexes */
+function describeIndexes({count: total, first}) {
+	const rows = first.map((index) => [index.name, String(index.db),
+		make("span", index.state === "ready" && index.failures === 0
+			? "state good" : "state warn",
+		index.state + (index.note ? ": " + index.note : "")),
+		count(index.documents), count(index.failures), bytes(index.disk_bytes),
+		duration(index.lag_ms / 1000)]);
+	return [table(["Index", "DB", "State", "Documents", "Failures", "On disk",
+		"Lag"], rows), make("p", "note", total > first.length
+		? `kvctl index list shows all ${total}.` : "")];
+}
+
 /** @param {Status} now */
 function describeImports(now) {
 	return table(["DB", "State", "Progress"], now.imports.map(
@@ -702,6 +718,8 @@ function show(now) {
 		now.deployment ? describeShards(now.deployment, now) : []);
 	at("cluster").hidden = !now.is_in_cluster;
 	renew(at("members"), describeMembers(now));
+	at("search").hidden = !now.indexes?.count;
+	renew(at("indexes"), now.indexes ? describeIndexes(now.indexes) : []);
 	at("importing").hidden = now.imports.length === 0;
 	renew(at("imports"), [describeImports(now)]);
 	renew(at("commands"), [describeCommands(now)]);

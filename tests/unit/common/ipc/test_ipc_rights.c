@@ -119,11 +119,35 @@ ask_as(const char *path, enum process_rank rank)
 	return wrong;
 }
 
+/* Like ask_as(). The indexer takes its rank before it connects. */
+static int
+ask_as_reader(const char *path)
+{
+	static const uint8_t table[8] = {1};
+	struct loop *loop = loop_create();
+	struct asking asking;
+	int wrong = 0;
+
+	process_rank_take(PROCESS_READER, 0);
+	asking_init(&asking, loop, path);
+	asking_await(&asking);
+	ipc_client_send(asking.client, IPC_WRITE, SLICE_EMPTY);
+	asking_await(&asking);
+	wrong += asking.status == STATUS_OK;
+	ipc_client_send(
+	    asking.client, IPC_DAMAGE, slice_of(table, sizeof(table)));
+	asking_await(&asking);
+	wrong += asking.status != STATUS_OK;
+	asking_deinit(&asking);
+	loop_close(loop);
+	return wrong;
+}
+
 static void
 who_serves_strangers_is_refused_what_is_not_for_them(void)
 {
 	static const enum process_rank ranks[] = {
-	    PROCESS_FREE, PROCESS_WORKER, PROCESS_FRONTEND};
+	    PROCESS_FREE, PROCESS_WORKER, PROCESS_FRONTEND, PROCESS_READER};
 	struct scratch scratch;
 	const char *path;
 	pid_t server;
@@ -136,7 +160,9 @@ who_serves_strangers_is_refused_what_is_not_for_them(void)
 		pid_t child = fork();
 
 		if (child == 0)
-			_exit(ask_as(path, ranks[i]));
+			_exit(ranks[i] == PROCESS_READER
+				? ask_as_reader(path)
+				: ask_as(path, ranks[i]));
 		CU_ASSERT_EQUAL_FATAL(waitpid(child, &status, 0), child);
 		CU_ASSERT_EQUAL(status, 0);
 	}
