@@ -23,7 +23,7 @@ $(call library,frontend/kvctl,\
     cluster/cluster.c cluster/cluster_advice.c cluster/cluster_drain.c \
     cluster/cluster_recover.c cluster/cluster_upgrade.c cluster/cluster_verbs.c \
     connect/client_config.c connect/control.c connect/node_client.c \
-    connect/redis_login.c connect/sink.c \
+    connect/redis_login.c connect/sink.c connect/stored_indexes.c \
     data/data_verbs.c data/delete_verb.c data/watch_command.c \
     data/merged_scan.c data/watch_verb.c \
     db/cluster_log.c db/db_verbs.c db/dump_verb.c \

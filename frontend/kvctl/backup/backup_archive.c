@@ -19,6 +19,7 @@
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/time_text.h"
 #include "replicator/log/entry_record.h"
+#include "frontend/search/schema/catalog_flush.h"
 #include "storaged/archive/archive_clock.h"
 #include "storaged/archive/archive_folder.h"
 #include "storaged/archive/archive_list.h"
@@ -662,7 +663,8 @@ on_batch(void *context, uint64_t first_sequence, const struct batch *batch,
 	}
 	while (batch->range_count > 0 &&
 	    batch_cursor_next(&cursor, &command, &group_end))
-		if (command.op == COMMAND_DELETE_RANGE)
+		if (command.op == COMMAND_DELETE_RANGE &&
+		    !catalog_flush_matches(&command))
 			print_deletion(run->kvctl,
 			    archive_clock_time(
 				&run->clock, first_sequence, batch->stamp_ms),

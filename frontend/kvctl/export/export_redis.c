@@ -15,6 +15,7 @@
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/connect/redis_login.h"
+#include "frontend/kvctl/connect/stored_indexes.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/kvctl/migration/redis_address.h"
@@ -235,6 +236,14 @@ export_note_hidden_libraries(void)
 	    "refuses FUNCTION LIST to this user");
 }
 
+void
+export_note_indexes(const struct kvctl *kvctl, int database)
+{
+	if (stored_indexes_may_exist(*kvctl->node, database))
+		import_print("note: search indexes and their aliases are not "
+			     "exported; create them again with FT.CREATE");
+}
+
 enum exit_code
 export_redis_run(const struct kvctl *kvctl)
 {
@@ -263,6 +272,7 @@ export_redis_run(const struct kvctl *kvctl)
 		    "an export to a running Redis needs a single shard; export "
 		    "an RDB file instead, with kvctl export FILE.rdb");
 	if (code == EXIT_DONE) {
+		export_note_indexes(kvctl, options.database);
 		/* It outlives a restore, and tracks the history by itself. */
 		node_client_nodes(kvctl)->is_bound = false;
 		options.nodes = node_client_nodes(kvctl);

@@ -285,6 +285,8 @@ run(struct export *export)
 	if (export->writer.target.size_bytes > 0)
 		import_print("note: the rest of the export is from a later "
 			     "snapshot than its beginning");
+	export_note_indexes(&export->shards.shards[0].kvctl,
+	    arguments_has(kvctl->arguments, OPTION_DB) ? kvctl->database : -1);
 	export->writer.progress.started_ms = moment_ms();
 	status = export_source_read(&export->source, &err);
 	if (status == STATUS_OK)

@@ -7,6 +7,7 @@
 #include "frontend/kvctl/migration/import_mark.h"
 #include "frontend/kvctl/shard/shard_addresses.h"
 #include "frontend/kvctl/shard/shard_figures.h"
+#include "frontend/kvctl/shard/shard_joining.h"
 #include "frontend/kvctl/shard/shard_settings.h"
 
 static enum exit_code
@@ -260,6 +261,8 @@ check_move(const struct kvctl *kvctl, const struct deployment *deployment,
 		code = check_import(kvctl, source);
 	if (code == EXIT_DONE)
 		code = check_settings(source, target);
+	if (code == EXIT_DONE)
+		code = shard_joining_check_indexes(source);
 	return code == EXIT_DONE ? check_old_keys(target, &move->slots) : code;
 }
 

@@ -213,6 +213,8 @@ check_addition(const struct addition *addition)
 		code = check_shard(addition, &deployment->shards[i], is_remote);
 	if (code == EXIT_DONE)
 		code = shard_sync_check(first, addition->added, 1);
+	if (code == EXIT_DONE)
+		code = shard_joining_check_indexes(first);
 	if (code == EXIT_DONE && deployment->count == 2 && !addition->is_known)
 		code = check_cross_slot(addition->kvctl, first);
 	return code;

@@ -180,6 +180,8 @@ check_stores(const struct plan *plan, bool is_remote)
 			break;
 		code = check_emptiness(link);
 		if (code == EXIT_DONE)
+			code = shard_joining_check_indexes(link);
+		if (code == EXIT_DONE)
 			code =
 			    shard_addresses_check(link, plan->kvctl, is_remote);
 		if (code == EXIT_DONE)

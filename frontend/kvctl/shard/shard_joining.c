@@ -5,6 +5,7 @@
 
 #include "common/os/clock.h"
 #include "frontend/client/moment.h"
+#include "frontend/kvctl/connect/stored_indexes.h"
 
 /* A row has this problem until a sharder has tried the shard's addresses. */
 #define NOT_CONTACTED "it has not been contacted yet"
@@ -53,6 +54,18 @@ shard_joining_check_login(
 			    "shards.password_file on its nodes",
 			    link->number, links[i].number);
 	return EXIT_DONE;
+}
+
+enum exit_code
+shard_joining_check_indexes(const struct shard_link *link)
+{
+	if ((link->info.table != NULL && !link->info.table->is_whole) ||
+	    !stored_indexes_may_exist(link->node, 0))
+		return EXIT_DONE;
+	return kvctl_say(EXIT_REFUSED,
+	    "shard %u has search indexes in database 0, and search does not "
+	    "work across shards; drop them first (FT._LIST, FT.DROPINDEX)",
+	    link->number);
 }
 
 void

@@ -19,6 +19,9 @@ enum exit_code shard_joining_check_members(const struct shard_link *link);
 enum exit_code shard_joining_check_login(const struct shard_link *link,
     const struct shard_link *links, size_t count);
 
+/* Fails if the store has all of database 0, and search indexes in it. */
+enum exit_code shard_joining_check_indexes(const struct shard_link *link);
+
 /* Gives a new row a problem, which a sharder clears or replaces. */
 void shard_joining_mark_row(struct shard_info *row);
 

@@ -52,6 +52,8 @@ ROWS = [
     ("kv.list kv.delprefix", ANY, ()),
     # No packaged server has the JSON module: tests/system/json.
     ("json.*", ANY, ()),
+    # Nor a current search module: tests/system/search.
+    ("ft.*", ANY, ()),
     # Consumer groups
     ("xack xautoclaim xclaim xgroup xpending xreadgroup", ANY,
      DEBIAN + REDIS_8),
@@ -132,9 +134,9 @@ def describes(name):
 
 def report_left_out(names):
     """Prints the line that tests/run.sh shows for commands that were not
-    compared. The newer servers are not expected to cover all. The JSON
+    compared. The newer servers are not expected to cover all. The JSON and FT
     commands have their own tests."""
-    names = [name for name in names if not name.startswith("json.")]
+    names = [name for name in names if not name.startswith(("json.", "ft."))]
     if names and current() not in NEWER:
         print("NOT RUN: Redis %s lacks these commands, or options of them "
               "(make test-newer): %s" % (current(), " ".join(sorted(names))),

@@ -459,9 +459,11 @@ bounds_of_transactions(void)
 static void
 greetings(void)
 {
-#define MODULE                                                  \
-	"$4\r\nname\r\n$6\r\nReJSON\r\n$3\r\nver\r\n:20809\r\n" \
+#define MODULE(name, version)                                           \
+	"$4\r\nname\r\n$6\r\n" name "\r\n$3\r\nver\r\n:" version "\r\n" \
 	"$4\r\npath\r\n$0\r\n\r\n$4\r\nargs\r\n*0\r\n"
+#define MODULES(map) \
+	"*2\r\n" map MODULE("ReJSON", "20809") map MODULE("search", "21020")
 	static const struct row rows[] = {
 	    {"HELLO 4", "-NOPROTO unsupported protocol version\r\n"},
 	    {"HELLO x",
@@ -474,12 +476,12 @@ greetings(void)
 		"*14\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n"
 		"7.4.0\r\n$5\r\nproto\r\n:2\r\n$2\r\nid\r\n:7\r\n$4\r\nmode"
 		"\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\n"
-		"modules\r\n*1\r\n*8\r\n" MODULE},
+		"modules\r\n" MODULES("*8\r\n")},
 	    {"HELLO 3 SETNAME me",
 		"%7\r\n$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n"
 		"7.4.0\r\n$5\r\nproto\r\n:3\r\n$2\r\nid\r\n:7\r\n$4\r\nmode"
 		"\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\n"
-		"modules\r\n*1\r\n%4\r\n" MODULE},
+		"modules\r\n" MODULES("%4\r\n")},
 	    {"CLIENT GETNAME", "$2\r\nme\r\n"},
 	    {"GET x", "_\r\n"},
 	    {"SET x y XX", "_\r\n"},
