@@ -23,12 +23,15 @@ struct document_delete {
 	struct document_delete_options options;
 	uint64_t sequence; /* of the store at the start */
 	struct indexer_query *query; /* for the current page */
-	struct slice page; /* the elements of its reply */
+	struct slice page; /* the documents of its reply */
+	struct slice cursor; /* of the next page; empty after the last */
 	uint64_t page_number;
 	struct loop_timer *timer; /* submits the page */
 	struct cold_wait cold;
 	uint64_t deleted_count;
 };
+
+static void request_page(struct document_delete *deletion);
 
 /* The deletion may be closed when this returns. */
 static void
@@ -56,21 +59,37 @@ take_number(struct slice *page, const char *marker, uint64_t *out)
 	int64_t number;
 
 	if (!text_take(page, marker) || !text_cut_line(page, &line) ||
-	    !decimal_parse(line, &number) || number <= 0)
+	    !decimal_parse(line, &number) || number < 0)
 		return false;
 	*out = (uint64_t)number;
 	return true;
+}
+
+static bool
+take_bulk(struct slice *page, struct slice *out)
+{
+	uint64_t size;
+
+	return take_number(page, "$", &size) && bytes_take(page, size, out) &&
+	    text_take(page, "\r\n");
 }
 
 /* Sets the key and the sequence of the command. */
 static bool
 take_document(struct slice *page, struct command *command)
 {
-	uint64_t size;
+	return take_bulk(page, &command->key) && command->key.size > 0 &&
+	    command->key.size <= KEY_BYTES_MAX &&
+	    take_number(page, ":", &command->sequence) && command->sequence > 0;
+}
 
-	return take_number(page, "$", &size) && size <= KEY_BYTES_MAX &&
-	    bytes_take(page, size, &command->key) && text_take(page, "\r\n") &&
-	    take_number(page, ":", &command->sequence);
+static void
+finish_page(struct document_delete *deletion)
+{
+	if (deletion->cursor.size > 0)
+		request_page(deletion);
+	else
+		end_deletion(deletion, NULL);
 }
 
 /* Each key has its own group, since any of them may just have been written. */
@@ -127,6 +146,8 @@ on_timer(void *context)
 	else if (session_stop_interrupts(session))
 		fail_deletion(deletion, STATUS_SHUTDOWN,
 		    "this worker is being restarted");
+	else if (deletion->page.size == 0)
+		finish_page(deletion);
 	else if (!write_client_admit_step(client) &&
 	    write_client_is_open(client))
 		loop_timer_start(deletion->timer, PAUSE_MS);
@@ -144,9 +165,9 @@ on_read(struct cold_wait *wait)
 	loop_timer_start(deletion->timer, 0);
 }
 
-/* Checks the indexer's reply, and removes the header of its array. */
+/* Checks the indexer's reply, and leaves only its documents in *page. */
 static enum status
-open_page(struct slice *page, struct error *err)
+open_page(struct slice *page, struct slice *cursor, struct error *err)
 {
 	struct slice rest = *page;
 	struct command command;
@@ -161,7 +182,7 @@ open_page(struct slice *page, struct error *err)
 		    is_loading ? STATUS_UNAVAILABLE : STATUS_IO, "%.*s",
 		    TEXT_SHOWN(line, sizeof(err->text)));
 	}
-	is_valid = resp_reply_open_array(page);
+	is_valid = resp_reply_open_array(page) && take_bulk(page, cursor);
 	for (rest = *page; is_valid && rest.size > 0;)
 		is_valid = take_document(&rest, &command);
 	return is_valid ? STATUS_OK
@@ -179,10 +200,8 @@ on_page(void *context)
 
 	deletion->page = buffer_slice(&result->reply);
 	if (err.code != STATUS_OK ||
-	    open_page(&deletion->page, &err) != STATUS_OK)
+	    open_page(&deletion->page, &deletion->cursor, &err) != STATUS_OK)
 		fail_deletion(deletion, err.code, err.text);
-	else if (deletion->page.size == 0)
-		end_deletion(deletion, NULL);
 	else
 		loop_timer_start(deletion->timer, 0);
 }
@@ -192,21 +211,22 @@ request_page(struct document_delete *deletion)
 {
 	const struct document_delete_options *options = &deletion->options;
 	char digits[24];
-	struct slice word;
+	struct slice words[] = {SLICE_EMPTY, deletion->cursor};
+	struct indexer_query *previous = deletion->query;
 	const struct search_request request = {.verb = SEARCH_DOCUMENTS,
 	    .protocol = 2,
 	    .database = options->database,
 	    .index = options->index,
 	    .definition_hash = options->definition_hash,
-	    .words = &word,
-	    .word_count = 1};
+	    .words = words,
+	    .word_count = 2};
 
 	snprintf(digits, sizeof(digits), "%" PRIu64, deletion->sequence);
-	word = slice_of_string(digits);
-	indexer_query_close(deletion->query);
+	words[0] = slice_of_string(digits);
 	deletion->page_number++;
 	deletion->query = indexer_query_start(
 	    options->link, &request, options->session, on_page, deletion);
+	indexer_query_close(previous);
 }
 
 static void
@@ -226,11 +246,10 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 		if (!reply_cursor_next_group(&cursor, &group))
 			break;
 	}
-	if (result->worst <= GROUP_CONDITION_FAILED ||
-	    result->worst == GROUP_REPLY_FULL)
-		request_page(deletion);
+	if (result->worst <= GROUP_CONDITION_FAILED)
+		finish_page(deletion);
 	else
-		fail_deletion(deletion, STATUS_INVALID,
+		fail_deletion(deletion, STATUS_LIMITED,
 		    "the store refused to delete a document");
 }
 

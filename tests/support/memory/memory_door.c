@@ -182,6 +182,8 @@ needs_server(const struct resp_call *call)
 	    "getname", "setname", "setinfo", "id", "reply", "consistency"};
 	bool is_known = false;
 
+	if (call->command->kind == KIND_SEARCH)
+		return true;
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (resp_is_word(call->arguments[0], names[i]))
 			return true;
