@@ -14,7 +14,7 @@ from support.clients.resp_client import RespClient
 
 # Those that end no connection when they are killed: they are back before a
 # client's patience ends.
-QUIET = ("storaged", "http", "exporter")
+QUIET = ("storaged", "http", "indexer", "exporter")
 
 
 class Servers:
