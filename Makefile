@@ -52,7 +52,7 @@ MODULES := common/base common/revision common/executor common/log \
     frontend/client/library frontend/kvctl/s3 \
     frontend/search/schema frontend/workers/exporter frontend/http \
     frontend/binary frontend/redis/protocol frontend/redis/table frontend/redis/search frontend/redis \
-    frontend/workers/script/lua frontend/workers/script \
+    frontend/redis/search/http frontend/workers/script/lua frontend/workers/script \
     frontend/workers/saver frontend/workers/sharder frontend/workers/indexer \
     replicator/protocol replicator/log replicator/bootstrap \
     frontend/kvctl/migration frontend/kvctl packaging/redis replicator/transport \

@@ -18,6 +18,7 @@
 
 #include "frontend/core/front_port.h"
 #include "frontend/http/http_protocol.h"
+#include "frontend/redis/search/http/search_routes.h"
 #include "frontend/tcp_role.h"
 
 int
@@ -26,5 +27,6 @@ main(void)
 	static const struct front_role *const roles[] = {
 	    &http_role, &tcp_role, NULL};
 
+	http_index_routes = &search_routes;
 	return front_main(roles);
 }

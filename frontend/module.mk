@@ -1,2 +1,2 @@
 $(call program,frontend,frontend,main.c tcp_role.c,frontend/core\
-    frontend/http frontend/binary frontend/redis)
+    frontend/http frontend/binary frontend/redis frontend/redis/search/http)

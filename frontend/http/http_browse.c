@@ -9,6 +9,7 @@
 #include "frontend/http/http_call.h"
 #include "frontend/http/http_elements.h"
 #include "frontend/http/http_groups.h"
+#include "frontend/http/http_index_routes.h"
 #include "frontend/http/http_page.h"
 #include "frontend/http/http_search.h"
 #include "frontend/http/http_shards.h"
@@ -16,7 +17,10 @@
 struct http_browse {
 	struct http_page_query query;
 	struct http_search *search; /* NULL if the route reads one key */
+	struct indexer_query *pending;
 };
+
+const struct http_index_routes *http_index_routes;
 
 void
 http_browse_close(struct http_browse *browse)
@@ -24,6 +28,7 @@ http_browse_close(struct http_browse *browse)
 	if (browse == NULL)
 		return;
 	http_search_close(browse->search);
+	http_index_routes->cancel(browse->pending);
 	arena_deinit(&browse->query.memory);
 	mem_free(browse);
 }
@@ -39,6 +44,11 @@ http_browse_find(struct http_call *call, struct request *request)
 	/* A search continues where its last turn has ended. */
 	if (request->is_long)
 		return true;
+	if (call->is_repeated && call->browse != NULL &&
+	    call->browse->pending != NULL) {
+		request->consistency = call->browse->query.consistency;
+		return true;
+	}
 	http_browse_close(call->browse);
 	call->browse = mem_new(sizeof(*call->browse));
 	query = &call->browse->query;
@@ -66,7 +76,8 @@ http_browse_check(const struct http_browse *browse, const struct user *user,
 	struct key_range range;
 
 	*object = query->key;
-	if (query->route == HTTP_PAGE_SHARDS)
+	if (query->route == HTTP_PAGE_SHARDS ||
+	    query->route >= HTTP_PAGE_INDEXES)
 		return ACCESS_GRANTED;
 	if (query->route == HTTP_PAGE_ELEMENTS)
 		return rights_read(user, query->database, query->key);
@@ -86,6 +97,9 @@ http_browse_slot(const struct http_call *call)
 	if (browse->search != NULL)
 		return http_target_prefix_slot(
 		    &call->target, http_search_prefix(browse->search));
+	if (browse->query.route >= HTTP_PAGE_INDEXES &&
+	    browse->query.database == 0)
+		return SLOT_NONE;
 	return browse->query.route == HTTP_PAGE_SHARDS
 	    ? SLOT_NONE
 	    : slot_of_key(browse->query.database, browse->query.key);
@@ -219,6 +233,9 @@ http_browse_run(struct http_call *call, struct request *request)
 		return run_search(call, request);
 	if (call->browse->query.route == HTTP_PAGE_SHARDS)
 		return reply_shards(call);
+	if (call->browse->query.route >= HTTP_PAGE_INDEXES)
+		return http_index_routes->run(call, request,
+		    &call->browse->query, &call->browse->pending);
 	answer = reply_page(call, request, &value, &bounds);
 	page_bounds_deinit(&bounds);
 	value_tree_close(&value);

@@ -40,6 +40,7 @@ struct http_tools {
 	struct entity_tags tags;
 	struct lookups *lookups; /* where they are counted, or NULL */
 	struct http_limits limits;
+	struct indexer_link *indexer; /* for http_index_routes.h */
 	struct buffer scratch; /* what a target decodes to */
 	struct buffer aside; /* bodies of responses */
 	struct buffer whole; /* a large hash or set, in one piece */
@@ -51,6 +52,7 @@ struct http_call {
 	struct http_tools *tools;
 	struct session *session;
 	const struct http_request *http; /* as it came */
+	bool is_repeated; /* the request has waited, and is parsed again */
 	struct http_reply reply;
 	struct http_target target;
 	struct http_problem problem;

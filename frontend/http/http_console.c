@@ -24,6 +24,7 @@ WEB_FILE(web_key_list_js, WEB "key_list.js")
 WEB_FILE(web_key_view_js, WEB "key_view.js")
 WEB_FILE(web_pager_js, WEB "pager.js")
 WEB_FILE(web_pages_js, WEB "pages.js")
+WEB_FILE(web_query_view_js, WEB "query_view.js")
 WEB_FILE(web_row_dialogs_js, WEB "row_dialogs.js")
 WEB_FILE(web_shard_bar_js, WEB "shard_bar.js")
 WEB_FILE(web_size_view_js, WEB "size_view.js")
@@ -53,6 +54,7 @@ static const struct {
     {"key_view.js", WEB_JAVASCRIPT, web_key_view_js},
     {"pager.js", WEB_JAVASCRIPT, web_pager_js},
     {"pages.js", WEB_JAVASCRIPT, web_pages_js},
+    {"query_view.js", WEB_JAVASCRIPT, web_query_view_js},
     {"row_dialogs.js", WEB_JAVASCRIPT, web_row_dialogs_js},
     {"shard_bar.js", WEB_JAVASCRIPT, web_shard_bar_js},
     {"size_view.js", WEB_JAVASCRIPT, web_size_view_js},

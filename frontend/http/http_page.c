@@ -26,6 +26,8 @@ static const struct {
     [HTTP_PAGE_SEARCH] = {"-/search", "match, cursor, limit, local, "},
     [HTTP_PAGE_SIZES] = {"-/sizes", "prefix, cursor, local, "},
     [HTTP_PAGE_SHARDS] = {"-/shards", ""},
+    [HTTP_PAGE_INDEXES] = {"-/indexes", ""},
+    [HTTP_PAGE_QUERY] = {"-/query", "index, q, position, limit, cut, "},
 };
 
 enum http_page_route
@@ -123,6 +125,8 @@ parse_bytes(struct http_page_query *query,
 	    {"member", &query->member, KEY_BYTES_MAX},
 	    {"contains", &query->contains, HTTP_PAGE_PATTERN_BYTES_MAX},
 	    {"match", &query->match, HTTP_PAGE_PATTERN_BYTES_MAX},
+	    {"index", &query->index, KEY_BYTES_MAX},
+	    {"q", &query->text, KEY_BYTES_MAX},
 	    {"prefix", &query->prefix, KEY_BYTES_MAX},
 	};
 
@@ -200,6 +204,7 @@ http_page_parse(struct slice query, struct buffer *scratch,
 		    "give only one of cursor, position, id and member");
 	return check_required(out, "key", out->key.size > 0, problem) &&
 	    check_required(out, "group", out->group.data != NULL, problem) &&
+	    check_required(out, "index", out->index.data != NULL, problem) &&
 	    check_required(out, "match", out->match.size > 0, problem);
 }
 

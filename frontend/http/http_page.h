@@ -35,6 +35,8 @@ enum http_page_route {
 	HTTP_PAGE_SEARCH,
 	HTTP_PAGE_SIZES,
 	HTTP_PAGE_SHARDS,
+	HTTP_PAGE_INDEXES, /* from here on: http_index_routes.h */
+	HTTP_PAGE_QUERY,
 	HTTP_PAGE_ROUTES
 };
 
@@ -50,6 +52,8 @@ struct http_page_query {
 	struct slice contains;
 	struct slice match;
 	struct slice prefix;
+	struct slice index;
+	struct slice text; /* the parameter q */
 	struct slice cursor;
 	bool has_position;
 	uint64_t position;

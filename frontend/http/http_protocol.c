@@ -20,6 +20,7 @@
 #include "frontend/http/http_describe.h"
 #include "frontend/http/http_edit.h"
 #include "frontend/http/http_hosts.h"
+#include "frontend/http/http_index_routes.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_redirect.h"
 #include "frontend/http/http_route.h"
@@ -198,6 +199,7 @@ http_parse(struct session *session, struct request *request)
 		http->invites = http_assembler_takes_continue(http->assembler);
 		http->is_head_routed = false;
 	}
+	call->is_repeated = http->is_held;
 	http->is_held = http->routes_head = false;
 	call->problem.redirect = NULL;
 	request->size = http->size;
@@ -607,6 +609,7 @@ role_open(struct front *front, struct net_options *options)
 	    .store = tcp_reader_store(&shared->tools.keys),
 	    .tags = {.reader = front->reader},
 	    .lookups = &front->tally.lookups,
+	    .indexer = http_index_routes->open(front),
 	};
 	apply_settings(shared);
 	options->input_bytes_max = INPUT_BYTES_MAX;
@@ -622,6 +625,7 @@ role_close(void *context)
 	reservations_close(shared->front->reservations);
 	messages_close(shared->front->messages);
 	http_hosts_close(shared->hosts);
+	http_index_routes->close(shared->tools.indexer);
 	key_reader_deinit(&shared->tools.keys);
 	entity_tags_deinit(&shared->tools.tags);
 	buffer_deinit(&shared->tools.scratch);

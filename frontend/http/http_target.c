@@ -95,7 +95,7 @@ find_other(
 	return http_problem_set(problem, 404,
 	    "/-/ is the console; the other paths under it are kv/{key}, keys, "
 	    "batch, edit, watch, trace, elements, groups, consumers, "
-	    "pending, search, sizes, shards and openapi.json");
+	    "pending, search, sizes, shards, indexes, query and openapi.json");
 }
 
 /* Finds out what a decoded path names. */

@@ -8,6 +8,7 @@ import {at, make} from "./common.js";
 import {errorMessage, hrefOf, navigate} from "./forms.js";
 import {keyList, markOpenKey} from "./key_list.js";
 import {keyView} from "./key_view.js";
+import {queryView} from "./query_view.js";
 import {showShards} from "./shard_bar.js";
 import {sizesView} from "./size_view.js";
 
@@ -18,6 +19,7 @@ const OPENERS = {
 	keys: (route, signal) => [
 		make("section", "browser", ...keyList(route, signal)),
 		make("section", "value")],
+	query: queryView,
 	sizes: sizesView,
 	changes: changesView,
 	activity: activityView,
@@ -49,7 +51,7 @@ function currentRoute() {
 	return {view: VIEWS.includes(view) ? view : VIEWS[0],
 		db: parseInt(parameter("db"), 10) || 0, prefix: parameter("prefix"),
 		search: parameter("search"), flat: parameter("flat") !== "",
-		key: parameter("key"),
+		key: parameter("key"), index: parameter("index"),
 		hasGroups: Boolean(find("groups") ?? find("group")),
 		group: find("group") && parameter("group")};
 }
@@ -161,7 +163,7 @@ at("account").addEventListener("click",
 	() => isLoggedIn ? location.reload() : askForLogin());
 at("login").addEventListener("submit", submitLogin);
 at("db").addEventListener("change", () => navigate(
-	{...currentRoute(), db: Number(inputAt("db").value), key: ""}));
+	{...currentRoute(), db: Number(inputAt("db").value), key: "", index: ""}));
 addEventListener("hashchange", () => {
 	closeDialogs();
 	show();

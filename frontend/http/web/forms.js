@@ -9,8 +9,8 @@ import {applyJsonEdit, formatJson, isJson} from "./json_format.js";
 /**
  * @typedef {import("./bytes.js").Bytes} Bytes
  * @typedef {{view: string, db: number, prefix: Bytes, search: Bytes,
- *     flat: boolean, key: Bytes, hasGroups?: boolean, group?: Bytes}} Route
- *     what the page shows; stored in the URL's fragment
+ *     flat: boolean, key: Bytes, hasGroups?: boolean, group?: Bytes,
+ *     index?: Bytes}} Route what the page shows; stored in the URL's fragment
  * @typedef {{element: HTMLElement, read: () => Bytes}} Field
  */
 
@@ -21,8 +21,9 @@ let formatsJson = true;
 
 /** @type {(route: Route) => string} */
 export const hrefOf = ({view, db, prefix, search, flat, key, hasGroups,
-	group}) =>
+	group, index}) =>
 	"#" + [view, db && "db=" + db, prefix && "prefix=" + toUrl(prefix),
+		view === "query" && index && "index=" + toUrl(index),
 		search && "search=" + toUrl(search), key && "key=" + toUrl(key),
 		flat && "flat=1", key && hasGroups &&
 			(group === undefined ? "groups=1" : "group=" + toUrl(group)),
