@@ -16,9 +16,21 @@ def send(client: RespClient, *lines: str) -> None:
 
 
 class CatalogCase(NodeCase):
+    clients: tuple[RespClient, ...] = ()
+
+    def connect(self, *arguments: Any, **options: Any) -> RespClient:
+        self.clients += (super().connect(*arguments, **options),)
+        return self.clients[-1]
+
     def start(self, settings: str = "", **options: Any) -> None:
         self.node = Node(self, settings, **options).start()
         self.client = self.connect()
+
+    def end(self) -> None:
+        """A stop would wait for the connections that the test has left."""
+        for client in self.clients:
+            client.close()
+        self.node.end_clean()
 
     def call(self, *lines: str, client: RespClient | None = None) -> Any:
         """Pipelines the commands, and returns the last reply."""
