@@ -5,10 +5,12 @@
 #ifndef FRONTEND_HTTP_HTTP_INDEX_ROUTES_H
 #define FRONTEND_HTTP_HTTP_INDEX_ROUTES_H
 
-#include "frontend/http/http_call.h"
+#include "frontend/core/worker/request.h"
 #include "frontend/http/http_page.h"
 
 struct front;
+struct http_call;
+struct indexer_link;
 struct indexer_query;
 
 struct http_index_routes {

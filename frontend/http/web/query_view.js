@@ -58,7 +58,8 @@ export function queryView(route, signal) {
 	});
 	get("indexes", {db: route.db}, signal).then(({indexes}) => {
 		names = indexes.map((/** @type {Json} */ row) => bytesOf(row, "name"));
-		choice.append(...names.map((name) => new Option(toEscaped(name, false))));
+		choice.append(
+			...names.map((name) => new Option(toEscaped(name, false))));
 		choice.selectedIndex = names.indexOf(route.index || names[0]);
 		status.textContent = "No index is available. FT.CREATE makes one.";
 		return names.length > 0 ? showPage(0) : undefined;

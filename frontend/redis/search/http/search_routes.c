@@ -9,6 +9,7 @@
 #include "frontend/access/user.h"
 #include "frontend/core/session/refusals.h"
 #include "frontend/core/session/session.h"
+#include "frontend/http/http_call.h"
 #include "frontend/redis/search/catalog.h"
 #include "frontend/redis/search/http/hits_json.h"
 #include "frontend/redis/search/indexer_link.h"
