@@ -278,3 +278,13 @@ index_report_publish(const char *runtime_directory,
 	arena_deinit(&names);
 	mem_free(rows);
 }
+
+void
+index_report_begin(const char *runtime_directory)
+{
+	char path[PATH_BYTES_MAX];
+
+	path_join(path, runtime_directory, INDEX_STATUS_LIST);
+	if (!path_exists(path))
+		index_report_publish(runtime_directory, NULL, 0);
+}

@@ -26,4 +26,10 @@
 void index_report_publish(const char *runtime_directory,
     const struct index_figures *figures, size_t count);
 
+/*
+ * Reports no indexes, unless an earlier process has left a report. Call it
+ * before worker_ready(), or a node that has just started would show a warning.
+ */
+void index_report_begin(const char *runtime_directory);
+
 #endif

@@ -141,11 +141,12 @@ start_query(struct route *route, uint64_t waited_ms)
 	return ANSWER_WAITS;
 }
 
-/* Any other error of the indexer is about the query. */
+/* The indexer gives no prefix to an error in the query itself. */
 static unsigned
 find_error_status(struct slice text)
 {
-	static const char *const temporary[] = {"LOADING ", "TRYAGAIN ", NULL};
+	static const char *const temporary[] = {
+	    "LOADING ", "Timeout ", "ERR ", NULL};
 
 	return text_starts_with_any(text, temporary) ? 503 : 400;
 }
@@ -163,7 +164,6 @@ reply_result(struct route *route, const struct indexer_result *result)
 		    route->call, route->request, &result->error);
 	if (text_take(&reply, "-")) {
 		(void)text_cut_line(&reply, &text);
-		(void)text_take(&text, "ERR ");
 		return refuse_request(route, find_error_status(text), text);
 	}
 	if (!hits_json_append(&route->body, reply, route->query->cut))
