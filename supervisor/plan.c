@@ -518,8 +518,6 @@ add_scripts(struct draft *draft)
 		add_u64(draft, "cache_bytes", draft->memory.cache_bytes);
 		add_number(draft, "script_timeout_ms", CONFIG_SCRIPT_TIMEOUT);
 		add_text(draft, "number_format", CONFIG_TCP_NUMBER_FORMAT);
-		if (config_is(draft->config, CONFIG_TCP_VALKEY_VERSION, "yes"))
-			settings_add(draft->settings, "valkey_version", "1");
 		add_rdb_file(draft);
 		add_limits(draft);
 		if (is_replicated(draft))
@@ -596,6 +594,8 @@ add_redis(struct draft *draft)
 	    count_script_workers(draft));
 	add_text(draft, "cross_slot", CONFIG_CROSS_SLOT);
 	add_text(draft, "number_format", CONFIG_TCP_NUMBER_FORMAT);
+	if (config_is(draft->config, CONFIG_TCP_VALKEY_VERSION, "yes"))
+		settings_add(draft->settings, "valkey_version", "1");
 	add_rdb_file(draft);
 	add_u64(draft, "client_memory_bytes", draft->memory.client_bytes);
 	if (!is_replicated(draft))
