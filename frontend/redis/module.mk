@@ -21,7 +21,7 @@ $(call library,frontend/redis,\
     commands/count_cache.c commands/key_counter.c \
     commands/delivery_budget.c commands/delivery_size.c \
     commands/function_catalog.c commands/resp_functions.c \
-    commands/geo.c commands/resp_access.c \
+    commands/resp_access.c \
     commands/resp_acl.c commands/resp_algebra.c commands/resp_bits.c \
     commands/resp_bulk.c commands/resp_bulk_pop.c commands/resp_collections.c \
     commands/resp_bulk_mutation.c commands/resp_staged.c \

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "frontend/redis/commands/geo.h"
+#include "common/codec/geo.h"
 #include "frontend/redis/commands/resp_handlers.h"
 
 /* Take arguments from `index` on; false after writing the error. */

@@ -1,4 +1,4 @@
-#include "frontend/redis/commands/geo.h"
+#include "common/codec/geo.h"
 
 #include <math.h>
 #include <string.h>

@@ -7,8 +7,8 @@
  *
  * Threads    Pure.
  */
-#ifndef FRONTEND_REDIS_COMMANDS_GEO_H
-#define FRONTEND_REDIS_COMMANDS_GEO_H
+#ifndef COMMON_CODEC_GEO_H
+#define COMMON_CODEC_GEO_H
 
 #include <stdbool.h>
 #include <stdint.h>
