@@ -63,12 +63,19 @@ listen_to(const struct feed *feed, struct error *err)
 enum status
 feed_open(const char *folder, struct feed **out, struct error *err)
 {
+	return feed_open_named(folder, FEED_FILE_NAME, out, err);
+}
+
+enum status
+feed_open_named(
+    const char *folder, const char *name, struct feed **out, struct error *err)
+{
 	struct feed *feed = mem_new(sizeof(*feed));
 	void *mapping;
 	uint64_t size;
 
 	*out = NULL;
-	path_join(feed->path, folder, FEED_FILE_NAME);
+	path_join(feed->path, folder, name);
 	if (file_open(file_system_real(), feed->path, &feed->file, err) !=
 		STATUS_OK ||
 	    file_size(feed->file, &size, err) != STATUS_OK)
@@ -120,6 +127,12 @@ feed_is_live(const struct feed *feed, uint64_t *sequence)
 		return false;
 	*sequence = atomic_load(&feed->page->sequence);
 	return true;
+}
+
+const uint8_t *
+feed_store_id(const struct feed *feed)
+{
+	return feed->page->store;
 }
 
 const uint8_t *

@@ -36,6 +36,13 @@ struct feed_reader;
 enum status
 feed_open(const char *folder, struct feed **out, struct error *err) MUST_CHECK;
 
+/* The same for a ring with another name. */
+enum status feed_open_named(const char *folder, const char *name,
+    struct feed **out, struct error *err) MUST_CHECK;
+
+/* Returns the 16 bytes by which the writer has named its store (borrowed). */
+const uint8_t *feed_store_id(const struct feed *feed);
+
 /* Listens no more. Its readers are closed before. NULL is allowed. */
 void feed_close(struct feed *feed);
 

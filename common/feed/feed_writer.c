@@ -125,7 +125,8 @@ feed_writer_open(const struct feed_writer_options *options, uint64_t sequence,
 	CHECK(options->bytes >= FEED_BYTES_MIN && options->bytes <= INT32_MAX);
 	*out = NULL;
 	writer->bytes = (uint32_t)(options->bytes / 8 * 8);
-	path_join(path, options->folder, FEED_FILE_NAME);
+	path_join(path, options->folder,
+	    options->name != NULL ? options->name : FEED_FILE_NAME);
 	if (!adopt(writer, path, options->store_id) &&
 	    replace(writer, path, options->store_id, err) != STATUS_OK) {
 		feed_writer_close(writer);

@@ -23,6 +23,7 @@ struct feed_writer;
 
 struct feed_writer_options {
 	const char *folder; /* the runtime directory's shard-N */
+	const char *name; /* NULL: the feed that clients watch */
 	const uint8_t *store_id; /* 16 bytes */
 	size_t bytes; /* of the ring */
 };

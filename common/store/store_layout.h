@@ -35,6 +35,7 @@
 
 /* In the folder of a shard. */
 #define STORE_CURRENT "current"
+#define STORE_LINEAGE "lineage" /* only with indexes: storaged/FORMAT.md */
 #define STORE_TABLES "tables"
 #define STORE_JOURNAL "journal"
 /* The manifest that a new store begins with, and the only one of a copy. */

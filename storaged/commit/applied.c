@@ -245,6 +245,11 @@ store_put(void *context, const struct entry *entry, uint64_t hash)
 
 	if (UNLIKELY(commit->counts_writes))
 		usage_put(commit->usage, entry, hash);
+	if (UNLIKELY(commit->index_feed.is_live) &&
+	    (!key_is_plain(0, entry->key) ||
+		key_filter_passes(&commit->index_feed.filter, 0, entry->key)))
+		index_feed_put(
+		    &commit->index_feed, apply_spaces(commit->apply), entry);
 	if (LIKELY(key_is_plain(0, entry->key)))
 		tree_add(commit->tree, entry, hash);
 	else if (put_placed_entry(commit, entry, hash))
@@ -269,6 +274,9 @@ store_delete_range(void *context, const struct range_tombstone *range)
 	struct commit *commit = context;
 
 	tree_add_range(commit->tree, range);
+	if (commit->index_feed.is_live)
+		index_feed_delete_range(
+		    &commit->index_feed, apply_spaces(commit->apply), range);
 	if (commit->usage != NULL)
 		usage_delete_range(commit->usage, range);
 	if (changes_have_listeners(&commit->changes))
@@ -353,6 +361,7 @@ commit_close(struct commit *commit)
 		return;
 	apply_close(commit->apply);
 	changes_deinit(&commit->changes);
+	index_feed_close(&commit->index_feed, commit->point.sequence);
 	bundle_deinit(&commit->bundle);
 	mem_free(commit);
 }
@@ -490,6 +499,11 @@ publish_index(struct commit *commit)
 static void
 publish_spaces(struct commit *commit)
 {
+	if (UNLIKELY((commit_features(commit) & FEATURE_SEARCH) != 0) &&
+	    commit->index_feed.config == NULL)
+		index_feed_open(&commit->index_feed, commit->config,
+		    commit->point.sequence,
+		    control_published_sequence(tree_control(commit->tree)) > 0);
 	control_publish_spaces(tree_control(commit->tree),
 	    key_spaces_encode(apply_spaces(commit->apply)));
 	control_set_features(
@@ -530,6 +544,7 @@ go_live(struct commit *commit, struct error *err)
 		return err->code;
 	publish_index(commit);
 	changes_show(&commit->changes, point->sequence);
+	index_feed_publish(&commit->index_feed, point->sequence);
 	publish_usage(commit);
 	return STATUS_OK;
 }
@@ -539,6 +554,7 @@ commit_look_for_followers(struct commit *commit, uint64_t now_ms)
 {
 	if (tree_is_live(commit->tree))
 		changes_tick(&commit->changes, now_ms);
+	index_feed_tick(&commit->index_feed, commit->point.sequence, now_ms);
 }
 
 enum status
@@ -552,6 +568,7 @@ commit_publish(struct commit *commit, struct error *err)
 	tree_publish(tree, commit->point.sequence, commit->point.clock_ms);
 	publish_index(commit);
 	changes_show(&commit->changes, commit->point.sequence);
+	index_feed_publish(&commit->index_feed, commit->point.sequence);
 	publish_usage(commit);
 	return STATUS_OK;
 }

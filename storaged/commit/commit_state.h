@@ -14,6 +14,7 @@
 #include "storaged/commit/changes.h"
 #include "storaged/commit/commit.h"
 #include "storaged/manifest/catalog.h"
+#include "storaged/commit/index_feed.h"
 
 struct commit {
 	const struct shard_config *config; /* borrowed, as the next five */
@@ -35,6 +36,7 @@ struct commit {
 	struct bundle bundle; /* of the last entry; kept for its memory */
 	/* More than a single batch has failed: the engine must stop. */
 	bool has_failed;
+	struct index_feed index_feed;
 };
 
 /* The time for the next batch. */

@@ -16,6 +16,7 @@
 #include "storaged/apply/apply.h"
 #include "storaged/inspect/repair_state.h"
 #include "storaged/manifest/manifest.h"
+#include "common/store/store_mark.h"
 
 void
 repair_say(
@@ -250,6 +251,9 @@ apply(struct repair *repair, struct error *err)
 	    directory_create(fs, folder->journal_directory, 0750, err) !=
 		STATUS_OK ||
 	    directory_sync(fs, folder->tables_directory, err) != STATUS_OK ||
+	    /* Sequences may repeat, so the indexes must be built again. */
+	    store_mark_remove(
+		fs, folder->shard_directory, STORE_LINEAGE, err) != STATUS_OK ||
 	    write_identity(repair, err) != STATUS_OK ||
 	    (repair->journal_begins &&
 		repair_begin_journal(repair, err) != STATUS_OK) ||
