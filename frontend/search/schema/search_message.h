@@ -33,10 +33,10 @@ enum search_verb {
 	SEARCH_INFO,
 	SEARCH_TAGVALS,
 	/*
-	 * For FT.DROPINDEX DD, without words. The reply is a RESP array of some
-	 * indexed documents, at most 1,000 or about 256 KiB: for each a bulk
-	 * string with its key, and an integer with its sequence. The array is
-	 * empty if the index is.
+	 * For FT.DROPINDEX DD. The words are a sequence and a cursor, which is
+	 * empty at first. The reply is a RESP array: the next cursor, which is
+	 * empty at the end, and then the keys and sequences of up to 1,024
+	 * documents that were written up to that sequence.
 	 */
 	SEARCH_DOCUMENTS,
 	SEARCH_VERB_COUNT,

@@ -1,0 +1,242 @@
+#include "frontend/search/aggregate/pipeline.h"
+
+#include "common/base/array.h"
+#include "frontend/search/aggregate/expression.h"
+#include "frontend/search/aggregate/row_grouper.h"
+#include "frontend/search/aggregate/row_sorter.h"
+
+enum stage_kind {
+	STAGE_APPLY,
+	STAGE_FILTER,
+	STAGE_LIMIT,
+	STAGE_SORT,
+	STAGE_GROUP,
+};
+
+struct stage {
+	enum stage_kind kind;
+	uint64_t row_count; /* that a LIMIT has got, or a FILTER has passed */
+	const struct expression *expression;
+	unsigned slot;
+	struct query_page page;
+	struct row_sorter sorter;
+	struct row_grouper grouper;
+};
+
+void
+pipeline_init(struct pipeline *pipeline, const struct query *query)
+{
+	*pipeline =
+	    (struct pipeline){.row = {.query = query, .hits = &pipeline->hits}};
+}
+
+void
+pipeline_deinit(struct pipeline *pipeline)
+{
+	for (size_t i = 0; i < pipeline->count; i++) {
+		row_sorter_deinit(&pipeline->stages[i].sorter);
+		row_grouper_deinit(&pipeline->stages[i].grouper);
+	}
+	mem_free(pipeline->stages);
+	row_deinit(&pipeline->row);
+	hits_deinit(&pipeline->hits);
+}
+
+static struct stage *
+add_stage(struct pipeline *pipeline, enum stage_kind kind)
+{
+	if (pipeline->count == PIPELINE_STAGES_MAX)
+		budget_fail(pipeline->row.query->budget,
+		    "ERR an aggregation has at most %u steps",
+		    PIPELINE_STAGES_MAX);
+	pipeline->stages =
+	    array_grow(pipeline->stages, pipeline->count, sizeof(struct stage));
+	pipeline->stages[pipeline->count] = (struct stage){.kind = kind};
+	return &pipeline->stages[pipeline->count++];
+}
+
+static void
+parse_load(struct row *row, struct arguments *args)
+{
+	struct arguments list;
+
+	if (row->is_grouped)
+		arguments_fail(args, "ERR LOAD cannot follow GROUPBY");
+	if (arguments_accept(args, "*")) {
+		row->loads_all = true;
+		return;
+	}
+	list = arguments_take_list(args, "LOAD");
+	while (arguments_remain(&list)) {
+		struct slice identifier = property_take_name(&list, "LOAD");
+
+		row_load(row, identifier,
+		    arguments_accept(&list, "AS") ? arguments_take(&list, "AS")
+						  : identifier);
+	}
+}
+
+static void
+parse_apply(struct pipeline *pipeline, struct arguments *args)
+{
+	struct stage *stage = add_stage(pipeline, STAGE_APPLY);
+	struct slice text = arguments_take(args, "APPLY");
+
+	stage->expression = expression_parse(&pipeline->row, text);
+	stage->slot = row_define(&pipeline->row,
+	    arguments_accept(args, "AS") ? arguments_take(args, "AS") : text);
+}
+
+static void
+parse_sort(struct pipeline *pipeline, struct arguments *args)
+{
+	uint64_t count = 0;
+
+	row_sorter_parse(
+	    &add_stage(pipeline, STAGE_SORT)->sorter, &pipeline->row, args);
+	if (arguments_accept(args, "MAX"))
+		count = arguments_take_count(args, "MAX", 0, QUERY_RESULTS_MAX);
+	if (count > 0)
+		add_stage(pipeline, STAGE_LIMIT)->page.end = count;
+}
+
+bool
+pipeline_take_step(struct pipeline *pipeline, struct arguments *args)
+{
+	struct row *row = &pipeline->row;
+
+	if (arguments_accept(args, "LOAD"))
+		parse_load(row, args);
+	else if (arguments_accept(args, "APPLY"))
+		parse_apply(pipeline, args);
+	else if (arguments_accept(args, "FILTER"))
+		add_stage(pipeline, STAGE_FILTER)->expression =
+		    expression_parse(row, arguments_take(args, "FILTER"));
+	else if (arguments_accept(args, "LIMIT"))
+		add_stage(pipeline, STAGE_LIMIT)->page = query_take_page(args);
+	else if (arguments_accept(args, "SORTBY"))
+		parse_sort(pipeline, args);
+	else if (arguments_accept(args, "GROUPBY"))
+		row_grouper_parse(
+		    &add_stage(pipeline, STAGE_GROUP)->grouper, row, args);
+	else
+		return false;
+	return true;
+}
+
+static bool
+keeps_rows(const struct stage *stage)
+{
+	return stage->kind == STAGE_SORT || stage->kind == STAGE_GROUP;
+}
+
+/* Goes backwards, to learn how many rows each stage needs, and in what order. */
+void
+pipeline_prepare(
+    struct pipeline *pipeline, struct snapshot *snapshot, bool adds_scores)
+{
+	struct hits_options needed = {.count_max = QUERY_RESULTS_MAX + 1,
+	    .needs_scores = row_bind(&pipeline->row, adds_scores)};
+
+	for (size_t i = pipeline->count; i-- > 0;) {
+		struct stage *stage = &pipeline->stages[i];
+
+		if (stage->kind == STAGE_SORT)
+			stage->sorter.rows.count_max = needed.count_max;
+		if (stage->kind == STAGE_LIMIT) {
+			needed.count_max = stage->page.end;
+			needed.is_unordered = false;
+		} else if (stage->kind != STAGE_APPLY) {
+			needed.count_max = SIZE_MAX;
+			needed.is_unordered |= keeps_rows(stage);
+		}
+	}
+	hits_init(&pipeline->hits, pipeline->row.query, snapshot, &needed);
+}
+
+/* Returns true if the row goes on to the next stage. */
+static bool
+pass(struct stage *stage, struct row *row)
+{
+	struct row_value value;
+
+	switch (stage->kind) {
+	case STAGE_APPLY:
+		row->properties[stage->slot].value =
+		    expression_evaluate(stage->expression, row);
+		return true;
+	case STAGE_FILTER:
+		value = expression_evaluate(stage->expression, row);
+		stage->row_count += row_value_is_true(&value);
+		return row_value_is_true(&value);
+	case STAGE_LIMIT:
+		stage->row_count++;
+		return stage->row_count > stage->page.offset &&
+		    stage->row_count <= stage->page.end;
+	case STAGE_SORT:
+		row_sorter_add(&stage->sorter, row);
+		break;
+	case STAGE_GROUP:
+		row_grouper_add(&stage->grouper, row);
+		break;
+	}
+	return false;
+}
+
+static void
+end_source(struct pipeline *pipeline)
+{
+	while (pipeline->first_open < pipeline->count)
+		if (keeps_rows(&pipeline->stages[pipeline->first_open++]))
+			return;
+	pipeline->has_ended = true;
+}
+
+static bool
+take_row(struct pipeline *pipeline)
+{
+	struct row *row = &pipeline->row;
+
+	if (pipeline->first_open > 0) {
+		struct stage *source =
+		    &pipeline->stages[pipeline->first_open - 1];
+
+		if (source->kind == STAGE_SORT
+			? row_sorter_next(&source->sorter, row)
+			: row_grouper_next(&source->grouper, row))
+			return true;
+	} else if (hits_step(&pipeline->hits, &row->hit)) {
+		row->position =
+		    (struct row_position){row->hit.rank, row->hit.sequence};
+		return true;
+	}
+	if (pipeline->hits.phase == HITS_ENDED)
+		end_source(pipeline);
+	return false;
+}
+
+bool
+pipeline_advance(struct pipeline *pipeline)
+{
+	row_clear(&pipeline->row);
+	if (!take_row(pipeline))
+		return false;
+	for (size_t i = pipeline->first_open; i < pipeline->count; i++)
+		if (!pass(&pipeline->stages[i], &pipeline->row))
+			return false;
+	return true;
+}
+
+uint64_t
+pipeline_total(const struct pipeline *pipeline)
+{
+	for (size_t i = pipeline->count; i-- > 0;) {
+		const struct stage *stage = &pipeline->stages[i];
+
+		if (stage->kind == STAGE_FILTER)
+			return stage->row_count;
+		if (stage->kind == STAGE_GROUP)
+			return stage->grouper.groups.count;
+	}
+	return pipeline->hits.total;
+}

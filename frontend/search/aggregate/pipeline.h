@@ -1,0 +1,41 @@
+/*
+ * pipeline - the steps of FT.AGGREGATE, in the order of the command.
+ *
+ * Rows pass through the stages one at a time. SORTBY and GROUPBY keep them, and
+ * each becomes the source of rows once the source before it has ended.
+ */
+#ifndef FRONTEND_SEARCH_AGGREGATE_PIPELINE_H
+#define FRONTEND_SEARCH_AGGREGATE_PIPELINE_H
+
+#include "frontend/search/aggregate/row.h"
+
+#define PIPELINE_STAGES_MAX 1024U
+
+/* Must not move after pipeline_init(). */
+struct pipeline {
+	struct row row;
+	bool has_ended;
+	/* Private: */
+	struct hits hits;
+	struct stage *stages;
+	size_t count;
+	size_t first_open; /* the stages before it get no more rows */
+};
+
+void pipeline_init(struct pipeline *pipeline, const struct query *query);
+void pipeline_deinit(struct pipeline *pipeline);
+
+/* Consumes one step of the command. Returns false if none is next. */
+bool pipeline_take_step(struct pipeline *pipeline, struct arguments *args);
+
+/* Call once the query is parsed. The snapshot may be taken later. */
+void pipeline_prepare(
+    struct pipeline *pipeline, struct snapshot *snapshot, bool adds_scores);
+
+/* Does a little work. Returns true if `row` is then a result. */
+bool pipeline_advance(struct pipeline *pipeline);
+
+/* Returns the number of results that there would be without LIMIT. */
+uint64_t pipeline_total(const struct pipeline *pipeline);
+
+#endif

@@ -1,0 +1,291 @@
+#include "frontend/search/aggregate/row.h"
+
+#include "common/base/array.h"
+#include "common/base/text.h"
+#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/search/source/field_values.h"
+#include "frontend/search/text/words.h"
+
+#define SCORE_NAME "__score"
+
+void
+row_deinit(struct row *row)
+{
+	for (unsigned i = 0; i < row->count; i++)
+		column_deinit(&row->properties[i].column);
+	mem_free(row->properties);
+	arena_deinit(&row->memory);
+}
+
+static struct property *
+find_visible(const struct row *row, struct slice name)
+{
+	(void)budget_spend(row->query->budget, row->count);
+	for (unsigned i = 0; i < row->count; i++)
+		if (row->properties[i].is_visible &&
+		    slice_equal(row->properties[i].name, name))
+			return &row->properties[i];
+	return NULL;
+}
+
+unsigned
+row_define(struct row *row, struct slice name)
+{
+	struct property *old = find_visible(row, name);
+
+	if (row->count == PROPERTIES_MAX) {
+		budget_fail(row->query->budget,
+		    "ERR an aggregation has at most %u properties",
+		    PROPERTIES_MAX);
+		return 0;
+	}
+	if (old != NULL)
+		old->is_visible = false;
+	row->properties =
+	    array_grow(row->properties, row->count, sizeof(*row->properties));
+	row->properties[row->count] =
+	    (struct property){.name = name, .is_visible = true};
+	return row->count++;
+}
+
+static unsigned
+add_unbound(struct row *row, struct slice identifier, struct slice name)
+{
+	unsigned slot = row_define(row, name);
+
+	row->properties[slot].origin = PROPERTY_UNBOUND;
+	row->properties[slot].identifier = identifier;
+	return slot;
+}
+
+void
+row_load(struct row *row, struct slice identifier, struct slice name)
+{
+	unsigned slot = add_unbound(row, identifier, name);
+
+	row->properties[slot].is_listed = true;
+}
+
+static void
+refuse_property(const struct row *row, struct slice name)
+{
+	budget_fail(row->query->budget,
+	    "Property `%.*s` not loaded nor in pipeline",
+	    TEXT_SHOWN(name, ARGUMENT_SHOWN_BYTES));
+}
+
+unsigned
+row_refer(struct row *row, struct slice name)
+{
+	const struct property *found = find_visible(row, name);
+
+	if (found != NULL)
+		return (unsigned)(found - row->properties);
+	if (row->is_grouped)
+		refuse_property(row, name);
+	return add_unbound(row, name, name);
+}
+
+/* A number that LOAD returns keeps its spelling, which a column lacks. */
+static bool
+has_column(const struct row *row, const struct property *property)
+{
+	if (property->field->type == FIELD_NUMERIC)
+		return !property->is_listed && !row->loads_all;
+	return property->field->type != FIELD_VECTOR &&
+	    !(property->is_listed && query_loads_arrays(row->query));
+}
+
+static enum property_origin
+find_origin(struct row *row, struct property *property)
+{
+	const struct query *query = row->query;
+	struct slice name = property->identifier;
+
+	property->distance = query_find_distance(query, name);
+	if (property->distance != NULL)
+		return PROPERTY_DISTANCE;
+	property->field = definition_find_field(query->definition, name);
+	if (property->field != NULL) {
+		if (has_column(row, property))
+			property->column = column_of_field(property->field);
+		return PROPERTY_FIELD;
+	}
+	if (slice_equal(name, slice_of_string("__key")))
+		return PROPERTY_KEY;
+	if (slice_equal(name, slice_of_string(SCORE_NAME)))
+		return PROPERTY_SCORE;
+	if (!property->is_listed && !row->loads_all)
+		refuse_property(row, name);
+	property->field = reply_resolve_field(query, name);
+	return property->field != NULL ? PROPERTY_FIELD : PROPERTY_NOTHING;
+}
+
+bool
+row_bind(struct row *row, bool adds_scores)
+{
+	bool needs_scores = false;
+
+	for (const struct query_vector *vector = row->query->distances;
+	     vector != NULL && !row->is_grouped; vector = vector->next)
+		(void)row_refer(row, vector->name);
+	if (adds_scores && !row->is_grouped)
+		(void)row_refer(row, slice_of_string(SCORE_NAME));
+	for (unsigned i = 0; i < row->count; i++) {
+		struct property *property = &row->properties[i];
+
+		if (property->origin == PROPERTY_UNBOUND)
+			property->origin = find_origin(row, property);
+		needs_scores |= property->origin == PROPERTY_SCORE;
+	}
+	return needs_scores;
+}
+
+void
+row_clear(struct row *row)
+{
+	for (unsigned i = 0; i < row->count; i++)
+		row->properties[i].value = (struct row_value){0};
+	budget_refund(row->query->budget, row->charged_bytes);
+	row->charged_bytes = 0;
+	arena_clear(&row->memory);
+	(void)budget_spend(
+	    row->query->budget, BUDGET_LOOKUP_STEPS + row->count);
+}
+
+struct slice
+row_keep(struct row *row, struct slice text)
+{
+	row->charged_bytes += text.size;
+	return budget_charge(row->query->budget, text.size)
+	    ? arena_dup(&row->memory, text)
+	    : SLICE_EMPTY;
+}
+
+static struct row_value
+load_from_store(struct row *row, const struct property *property)
+{
+	struct row_value value = {.kind = ROW_TEXT};
+	enum loaded loaded = snapshot_load(row->hits->snapshot, row->hit.ref,
+	    property->field,
+	    property->is_listed && query_loads_arrays(row->query), &value.text);
+
+	if (loaded == LOADED_NOTHING)
+		return row_value_missing();
+	value.text = row_keep(row, value.text);
+	if ((loaded == LOADED_NUMBER ||
+		property->field->type == FIELD_NUMERIC) &&
+	    row_value_to_number(&value, &value.number))
+		value.kind = ROW_NUMBER;
+	return value;
+}
+
+static struct row_value
+load_field(struct row *row, struct property *property)
+{
+	struct segment *segment =
+	    snapshot_segment(row->hits->snapshot, row->hit.ref);
+	struct error *err = &row->query->budget->error;
+	struct column *column = &property->column;
+	uint32_t doc = row->hit.ref.doc;
+	struct column_cell cell;
+
+	if (column->kind == SEGMENT_NUMBER_COLUMN) {
+		uint64_t order = column_get_integer(column, segment, doc, err);
+
+		return order != 0
+		    ? row_value_of_number(number_from_order(order))
+		    : row_value_missing();
+	}
+	if (column->kind == SEGMENT_TEXT_COLUMN &&
+	    column_get_cell(column, segment, doc, &cell, err) &&
+	    cell.is_loaded_form && !cell.is_cut)
+		return row_value_of_text(row_keep(row, cell.text));
+	return load_from_store(row, property);
+}
+
+static struct row_value
+load(struct row *row, struct property *property)
+{
+	double distance;
+
+	if (property->origin == PROPERTY_FIELD)
+		return load_field(row, property);
+	if (property->origin == PROPERTY_KEY)
+		return row_value_of_text(row_keep(
+		    row, snapshot_key(row->hits->snapshot, row->hit.ref)));
+	if (property->origin == PROPERTY_SCORE)
+		return row_value_of_number(row->hit.score);
+	if (property->origin == PROPERTY_DISTANCE &&
+	    hits_measure(row->hits, &row->hit, property->distance, &distance))
+		return row_value_of_number(distance);
+	return row_value_missing();
+}
+
+struct row_value
+row_get(struct row *row, unsigned slot)
+{
+	struct property *property = &row->properties[slot];
+
+	if (property->value.kind == ROW_UNLOADED)
+		property->value = load(row, property);
+	/* The caller may copy the value, and do so for thousands of keys. */
+	row->charged_bytes += property->value.text.size;
+	return budget_charge(row->query->budget, property->value.text.size) &&
+		budget_spend(
+		    row->query->budget, 1 + property->value.text.size / 16)
+	    ? property->value
+	    : row_value_missing();
+}
+
+void
+row_append_order(struct row *row, const struct sort_key *keys, size_t count,
+    struct buffer *out)
+{
+	uint64_t position[] = {
+	    htobe64(row->position.rank), htobe64(row->position.sequence)};
+	struct buffer folded = {0};
+
+	for (size_t i = 0; i < count; i++) {
+		const struct index_field *field =
+		    row->properties[keys[i].slot].field;
+		struct row_value value = row_get(row, keys[i].slot);
+
+		if (value.kind == ROW_TEXT && field != NULL &&
+		    field_sorts_folded(field)) {
+			buffer_clear(&folded, SIZE_MAX);
+			words_fold(value.text, &folded);
+			value.text = buffer_slice(&folded);
+		}
+		row_value_append_order(out, value, keys[i].is_descending);
+	}
+	buffer_append(out, position, sizeof(position));
+	buffer_deinit(&folded);
+}
+
+static bool
+has_property(const void *context, struct slice name)
+{
+	return find_visible(context, name) != NULL;
+}
+
+void
+row_write(struct row *row, struct search_reply *reply)
+{
+	for (unsigned i = 0; i < row->count; i++) {
+		struct slice name = row->properties[i].name;
+		struct row_value value = row->properties[i].is_visible
+		    ? row_get(row, i)
+		    : row_value_missing();
+
+		if (value.kind == ROW_MISSING ||
+		    !reply_reserve(reply, name.size + value.text.size))
+			continue;
+		resp_write_bulk(&reply->bytes, name);
+		row_value_write(&reply->bytes, &value);
+		reply->pair_count++;
+	}
+	if (row->loads_all && !row->is_grouped)
+		reply_add_document(reply, row->query, row->hits->snapshot,
+		    row->hit.ref, has_property, row);
+}

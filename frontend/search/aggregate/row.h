@@ -1,0 +1,96 @@
+/*
+ * row - the properties of an aggregation, and the row that is being processed.
+ *
+ * Each property has a slot in every row. One that comes from the document is
+ * loaded on first use, so a row that is dropped costs no read of the store.
+ */
+#ifndef FRONTEND_SEARCH_AGGREGATE_ROW_H
+#define FRONTEND_SEARCH_AGGREGATE_ROW_H
+
+#include "frontend/search/aggregate/row_value.h"
+#include "frontend/search/match/hits.h"
+
+#define PROPERTIES_MAX 2048U
+
+enum property_origin {
+	PROPERTY_COMPUTED,
+	PROPERTY_UNBOUND, /* of the hit, before row_bind() */
+	PROPERTY_NOTHING,
+	PROPERTY_KEY,
+	PROPERTY_SCORE,
+	PROPERTY_DISTANCE,
+	PROPERTY_FIELD,
+};
+
+struct property {
+	struct slice name;
+	bool is_visible; /* neither replaced, nor ended by a GROUPBY */
+	enum property_origin origin;
+	struct slice identifier;
+	bool is_listed; /* by LOAD */
+	const struct query_vector *distance;
+	const struct index_field *field;
+	struct column column; /* its kind is 0 if the store must be read */
+	struct row_value value; /* in the current row */
+};
+
+/* Orders rows where nothing else does, in the same way on every node. */
+struct row_position {
+	uint64_t rank;
+	uint64_t sequence;
+};
+
+/* The owner sets the query and the hits, and zeroes the rest. */
+struct row {
+	const struct query *query;
+	struct hits *hits;
+	struct property *properties;
+	unsigned count;
+	bool loads_all; /* LOAD * */
+	bool is_grouped; /* after the steps that were parsed so far */
+	/* The current row: */
+	struct hit hit;
+	struct row_position position;
+	struct arena memory;
+	size_t charged_bytes;
+};
+
+struct sort_key {
+	unsigned slot;
+	bool is_descending;
+};
+
+void row_deinit(struct row *row);
+
+/* While the command is parsed. A failure is in the budget. */
+
+/* Adds a computed property, which hides any other of this name. */
+unsigned row_define(struct row *row, struct slice name);
+
+/* Adds a property of LOAD. */
+void row_load(struct row *row, struct slice identifier, struct slice name);
+
+/* Returns the slot of a property, which may be a field that is not loaded. */
+unsigned row_refer(struct row *row, struct slice name);
+
+/* Finds the origins, once the query is parsed. Returns true if one is the score. */
+bool row_bind(struct row *row, bool adds_scores);
+
+/* While the rows are processed. */
+
+/* Begins the next row, and frees the texts of the last. */
+void row_clear(struct row *row);
+
+/* Copies a text, until row_clear(). */
+struct slice row_keep(struct row *row, struct slice text);
+
+struct row_value row_get(struct row *row, unsigned slot);
+
+/* Appends bytes that sort the row by these keys, and then by its position. */
+void row_append_order(struct row *row, const struct sort_key *keys,
+    size_t count, struct buffer *out);
+
+/* Adds the visible properties to the reply's current map. */
+void row_write(struct row *row, struct search_reply *reply);
+
+#endif

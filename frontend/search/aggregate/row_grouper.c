@@ -1,0 +1,136 @@
+#include "frontend/search/aggregate/row_grouper.h"
+
+#include "common/base/array.h"
+#include "frontend/search/aggregate/row_sorter.h"
+
+/* Of a name table's arrays, and of malloc(). */
+#define GROUP_OVERHEAD_BYTES 48U
+
+struct row_group {
+	struct named named; /* by the values of its keys */
+	struct row_position first;
+	struct reduction reductions[];
+};
+
+static int
+compare_positions(struct row_position a, struct row_position b)
+{
+	if (a.rank != b.rank)
+		return a.rank < b.rank ? -1 : 1;
+	return (a.sequence > b.sequence) - (a.sequence < b.sequence);
+}
+
+static int
+compare_groups(const void *a, const void *b, void *context)
+{
+	return compare_positions((*(struct row_group *const *)a)->first,
+	    (*(struct row_group *const *)b)->first);
+}
+
+void
+row_grouper_parse(
+    struct row_grouper *grouper, struct row *row, struct arguments *args)
+{
+	struct arguments list = arguments_take_list(args, "GROUPBY");
+	struct query_budget *budget = row->query->budget;
+
+	grouper->order = (struct top_list){.budget = budget,
+	    .item_bytes = sizeof(struct row_group *),
+	    .count_max = SIZE_MAX,
+	    .compare = compare_groups};
+	grouper->keys = budget_new(budget, list.count * sizeof(*grouper->keys));
+	while (arguments_remain(&list))
+		grouper->keys[grouper->key_count++] =
+		    row_refer(row, property_take_name(&list, "GROUPBY"));
+	while (grouper->reducer_count <= PROPERTIES_MAX &&
+	    arguments_accept(args, "REDUCE")) {
+		grouper->reducers = array_grow(grouper->reducers,
+		    grouper->reducer_count, sizeof(*grouper->reducers));
+		grouper->reducers[grouper->reducer_count++] =
+		    reducer_parse(row, args);
+	}
+	row->is_grouped = true;
+	for (unsigned i = 0; i < row->count; i++)
+		row->properties[i].is_visible = false;
+	for (size_t i = 0; i < grouper->key_count; i++)
+		row->properties[grouper->keys[i]].is_visible = true;
+	grouper->first_result = row->count;
+	for (size_t i = 0; i < grouper->reducer_count; i++)
+		(void)row_define(row, grouper->reducers[i].name);
+}
+
+void
+row_grouper_deinit(struct row_grouper *grouper)
+{
+	for (size_t i = 0; i < grouper->reducer_count; i++) {
+		for (size_t j = 0; j < grouper->groups.count; j++) {
+			struct row_group *group = grouper->groups.all[j];
+
+			reduction_deinit(
+			    &grouper->reducers[i], &group->reductions[i]);
+		}
+		reducer_deinit(&grouper->reducers[i]);
+	}
+	mem_free(grouper->reducers);
+	name_table_deinit(&grouper->groups);
+	top_list_deinit(&grouper->order);
+	buffer_deinit(&grouper->bytes);
+}
+
+static struct row_group *
+find_group(struct row_grouper *grouper, struct row *row)
+{
+	struct slice key = buffer_slice(&grouper->bytes);
+	struct row_group *group = name_table_find(&grouper->groups, 0, key);
+	size_t size =
+	    sizeof(*group) + grouper->reducer_count * sizeof(struct reduction);
+
+	if (group != NULL)
+		return group;
+	(void)budget_charge(
+	    row->query->budget, size + key.size + GROUP_OVERHEAD_BYTES);
+	group = name_table_add(&grouper->groups, 0, key, size);
+	group->first = row->position;
+	(void)top_list_offer(&grouper->order, &group);
+	return group;
+}
+
+void
+row_grouper_add(struct row_grouper *grouper, struct row *row)
+{
+	struct row_group *group;
+
+	buffer_clear(&grouper->bytes, SIZE_MAX);
+	for (size_t i = 0; i < grouper->key_count; i++)
+		row_value_append_identity(
+		    &grouper->bytes, row_get(row, grouper->keys[i]));
+	group = find_group(grouper, row);
+	if (compare_positions(row->position, group->first) < 0)
+		group->first = row->position;
+	for (size_t i = 0; i < grouper->reducer_count; i++)
+		reduction_add(&grouper->reducers[i], &group->reductions[i],
+		    group->named.place, row);
+}
+
+bool
+row_grouper_next(struct row_grouper *grouper, struct row *row)
+{
+	const struct row_group *group;
+	struct slice keys;
+
+	if (grouper->yielded == grouper->order.count)
+		return false;
+	if (grouper->yielded == 0)
+		top_list_sort(&grouper->order);
+	group = *(struct row_group **)top_list_at(
+	    &grouper->order, grouper->yielded++);
+	keys = group->named.name;
+	for (size_t i = 0; i < grouper->key_count; i++)
+		row->properties[grouper->keys[i]].value = row_value_take(&keys);
+	for (size_t i = 0; i < grouper->reducer_count; i++)
+		row->properties[grouper->first_result + i].value =
+		    reduction_result(
+			&grouper->reducers[i], &group->reductions[i], row);
+	row->position = group->first;
+	return true;
+}

@@ -1,0 +1,28 @@
+/* row_grouper - GROUPBY. The groups come in the order of their first rows. */
+#ifndef FRONTEND_SEARCH_AGGREGATE_ROW_GROUPER_H
+#define FRONTEND_SEARCH_AGGREGATE_ROW_GROUPER_H
+
+#include "frontend/search/aggregate/reducer.h"
+
+struct row_grouper {
+	unsigned *keys; /* slots, which keep their meaning in the groups */
+	size_t key_count;
+	struct reducer *reducers;
+	size_t reducer_count;
+	unsigned first_result; /* slot */
+	struct name_table groups;
+	struct top_list order;
+	size_t yielded;
+	struct buffer bytes;
+};
+
+/* Parses what follows GROUPBY, with its reducers. */
+void row_grouper_parse(
+    struct row_grouper *grouper, struct row *row, struct arguments *args);
+
+/* These work like those of row_sorter.h. */
+void row_grouper_deinit(struct row_grouper *grouper);
+void row_grouper_add(struct row_grouper *grouper, struct row *row);
+bool row_grouper_next(struct row_grouper *grouper, struct row *row);
+
+#endif

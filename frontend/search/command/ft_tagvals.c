@@ -1,0 +1,106 @@
+/* FT.TAGVALS: the tags that live documents have, in order. */
+#include "common/base/text.h"
+#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/search/command/search_command.h"
+#include "frontend/search/match/top_list.h"
+
+/* Of a name table's arrays, and of malloc(). */
+#define TAG_OVERHEAD_BYTES 48U
+
+struct tag_listing {
+	const struct index_field *field;
+	uint32_t part;
+	struct name_table seen;
+	struct top_list sorted; /* of slices */
+};
+
+static int
+compare_tags(const void *a, const void *b, void *context)
+{
+	return query_compare_keys(a, b);
+}
+
+static void
+parse(struct search_command *command, struct arguments *args)
+{
+	struct slice name = arguments_take(args, "the field");
+	struct tag_listing *listing = command->state;
+
+	listing->sorted = (struct top_list){.budget = &command->budget,
+	    .item_bytes = sizeof(struct slice),
+	    .count_max = SIZE_MAX,
+	    .compare = compare_tags};
+	listing->field = definition_find_field(command->query.definition, name);
+	if (listing->field == NULL)
+		arguments_fail(args, "No such field `%.*s`",
+		    TEXT_SHOWN(name, ARGUMENT_SHOWN_BYTES));
+	else if (listing->field->type != FIELD_TAG ||
+	    (listing->field->flags & FIELD_NOINDEX) != 0)
+		arguments_fail(args, "Not a tag field that is indexed");
+}
+
+static bool
+has_live_document(struct slice list, const struct doc_set *live)
+{
+	uint16_t doc;
+
+	while (u16_take(&list, &doc))
+		if (doc_set_has(live, doc))
+			return true;
+	return false;
+}
+
+static bool
+visit_tag(void *context, struct slice tag, struct slice list)
+{
+	struct search_command *command = context;
+	struct tag_listing *listing = command->state;
+	struct named *added;
+
+	if (has_live_document(
+		list, command->snapshot.parts[listing->part].live) &&
+	    name_table_find(&listing->seen, 0, tag) == NULL &&
+	    budget_charge(&command->budget,
+		sizeof(*added) + tag.size + TAG_OVERHEAD_BYTES)) {
+		added = name_table_add(&listing->seen, 0, tag, sizeof(*added));
+		(void)top_list_offer(&listing->sorted, &added->name);
+	}
+	return budget_spend(&command->budget, BUDGET_LOOKUP_STEPS);
+}
+
+static bool
+step(struct search_command *command)
+{
+	struct tag_listing *listing = command->state;
+	struct search_reply *reply = &command->reply;
+	struct entry_name first = {
+	    .kind = SEGMENT_TERM, .field = listing->field->number};
+
+	if (listing->part < command->snapshot.part_count) {
+		segment_scan(command->snapshot.parts[listing->part].segment,
+		    &first, visit_tag, command, &command->budget.error);
+		listing->part++;
+		return false;
+	}
+	top_list_sort(&listing->sorted);
+	resp_write_set(&reply->bytes, reply->protocol, listing->sorted.count);
+	for (size_t i = 0; i < listing->sorted.count; i++) {
+		const struct slice *tag = top_list_at(&listing->sorted, i);
+
+		if (reply_reserve(reply, tag->size))
+			resp_write_bulk(&reply->bytes, *tag);
+	}
+	return true;
+}
+
+static void
+deinit(struct search_command *command)
+{
+	struct tag_listing *listing = command->state;
+
+	name_table_deinit(&listing->seen);
+	top_list_deinit(&listing->sorted);
+}
+
+const struct command_type ft_tagvals = {
+    sizeof(struct tag_listing), true, parse, step, deinit};

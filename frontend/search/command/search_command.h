@@ -1,0 +1,64 @@
+/*
+ * search_command - runs one command that reads an index.
+ *
+ * The owner prepares the command, and then takes its snapshot once the index is
+ * up to date, unless it needs none. It then calls search_command_step() until
+ * that returns true. The reply is valid if the budget has no error.
+ */
+#ifndef FRONTEND_SEARCH_COMMAND_SEARCH_COMMAND_H
+#define FRONTEND_SEARCH_COMMAND_SEARCH_COMMAND_H
+
+#include "frontend/search/reply/search_reply.h"
+#include "frontend/search/schema/search_message.h"
+
+struct cursors;
+struct search_command;
+
+struct command_type {
+	size_t state_bytes;
+	bool needs_snapshot;
+	void (*parse)(struct search_command *command, struct arguments *args);
+	bool (*step)(struct search_command *command);
+	void (*deinit)(struct search_command *command); /* or NULL */
+};
+
+extern const struct command_type ft_search;
+extern const struct command_type ft_aggregate;
+extern const struct command_type ft_cursor;
+extern const struct command_type ft_tagvals;
+
+/* Everything here is borrowed until search_command_deinit(). */
+struct command_setup {
+	const struct command_type *type;
+	const struct search_request *request;
+	const struct index_definition *definition;
+	const struct analyzer *analyzer;
+	uint64_t index_hash; /* identifies the index, for cursors */
+	struct source *source;
+	const struct clock *clock;
+	uint64_t begun_ms;
+	struct query_memory *memory;
+	struct match_scratch *scratch;
+	struct cursors *cursors;
+	void *context; /* for a type that the owner defines */
+};
+
+/* Must not move after search_command_init(). */
+struct search_command {
+	struct command_setup setup;
+	struct query_budget budget;
+	struct query query;
+	struct snapshot snapshot;
+	struct search_reply reply;
+	void *state; /* of its type */
+};
+
+/* Parses the arguments. */
+void search_command_init(
+    struct search_command *command, const struct command_setup *setup);
+void search_command_deinit(struct search_command *command);
+
+/* Takes one segment or one document. Returns true at the end, or on failure. */
+bool search_command_step(struct search_command *command);
+
+#endif

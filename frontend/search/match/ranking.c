@@ -1,0 +1,181 @@
+#include "frontend/search/match/ranking.h"
+
+#include <math.h>
+
+#include "common/base/arithmetic.h"
+#include "common/base/mem.h"
+#include "frontend/search/source/field_values.h"
+#include "frontend/search/text/words.h"
+
+#define RANK_MISSING UINT64_MAX
+#define TEXT_OVERHEAD_BYTES 24U
+
+static int
+compare_hits(const void *a, const void *b, void *context)
+{
+	const struct ranking *ranking = context;
+	const struct hit *x = a;
+	const struct hit *y = b;
+	int order;
+
+	if (x->rank != y->rank)
+		return x->rank < y->rank ? -1 : 1;
+	order = slice_compare(
+	    slice_of(x->text, x->text_size), slice_of(y->text, y->text_size));
+	if (order != 0)
+		return (order < 0) != ranking->order.is_descending ? -1 : 1;
+	return (x->sequence > y->sequence) - (x->sequence < y->sequence);
+}
+
+void
+ranking_init(struct ranking *ranking, struct snapshot *snapshot,
+    struct hit_order order, size_t count_max)
+{
+	*ranking = (struct ranking){.snapshot = snapshot,
+	    .order = order,
+	    .hits = {.budget = snapshot->budget,
+		.item_bytes = sizeof(struct hit),
+		.count_max = count_max,
+		.compare = compare_hits,
+		.context = ranking}};
+	if (order.field != NULL)
+		ranking->column = column_of_field(order.field);
+}
+
+void
+ranking_deinit(struct ranking *ranking)
+{
+	for (size_t i = 0; i < ranking->hits.count; i++)
+		mem_free(((struct hit *)top_list_at(&ranking->hits, i))->text);
+	top_list_deinit(&ranking->hits);
+	column_deinit(&ranking->column);
+	buffer_deinit(&ranking->text);
+}
+
+static const char *
+keep_text(void *context, const struct field_value *value)
+{
+	struct ranking *ranking = context;
+
+	buffer_clear(&ranking->text, SIZE_MAX);
+	if (field_sorts_folded(ranking->order.field))
+		words_fold(value->text, &ranking->text);
+	else
+		buffer_append_slice(&ranking->text, value->text);
+	return "only the first value counts";
+}
+
+/* Returns true if every text with this start comes after the last hit. */
+static bool
+is_excluded(const struct ranking *ranking, struct slice start)
+{
+	const struct hit *last = top_list_last(&ranking->hits);
+	int order;
+
+	if (last == NULL || last->text == NULL)
+		return false;
+	order = slice_compare(
+	    start, slice_of(last->text, u64_min(last->text_size, start.size)));
+	return ranking->order.is_descending ? order < 0 : order > 0;
+}
+
+/* Returns false if the hit cannot be among the first. */
+static bool
+rank_by_text(struct ranking *ranking, struct hit *hit)
+{
+	struct snapshot *snapshot = ranking->snapshot;
+	struct error *err = &snapshot->budget->error;
+	struct column_cell cell;
+
+	if (!column_get_cell(&ranking->column,
+		snapshot_segment(snapshot, hit->ref), hit->ref.doc, &cell, err))
+		return true;
+	(void)keep_text(ranking, &(struct field_value){.text = cell.text});
+	if (is_excluded(ranking, buffer_slice(&ranking->text)))
+		return false;
+	if (cell.is_cut && snapshot_open(snapshot, hit->ref))
+		(void)field_visit(snapshot->source, ranking->order.field,
+		    keep_text, ranking, err);
+	hit->rank = 0;
+	hit->text_size = (uint32_t)buffer_size(&ranking->text);
+	if (!budget_charge(
+		snapshot->budget, hit->text_size + TEXT_OVERHEAD_BYTES))
+		return false;
+	hit->text = mem_dup(buffer_slice(&ranking->text).data, hit->text_size);
+	return true;
+}
+
+/* Returns 0 if the document has no value. */
+static uint64_t
+find_order(struct ranking *ranking, struct doc_ref ref)
+{
+	struct snapshot *snapshot = ranking->snapshot;
+	double distance;
+
+	if (ranking->order.distance == NULL)
+		return column_get_integer(&ranking->column,
+		    snapshot_segment(snapshot, ref), ref.doc,
+		    &snapshot->budget->error);
+	return snapshot_measure(
+		   snapshot, ref, ranking->order.distance, &distance)
+	    ? number_to_order(distance)
+	    : 0;
+}
+
+static bool
+is_by_score(const struct ranking *ranking)
+{
+	return ranking->order.field == NULL && ranking->order.distance == NULL;
+}
+
+void
+ranking_offer(struct ranking *ranking, struct doc_ref ref, float score)
+{
+	const struct hit *last = top_list_last(&ranking->hits);
+	struct hit hit = {.rank = RANK_MISSING, .score = score, .ref = ref};
+
+	if (is_by_score(ranking)) {
+		hit.rank = hit_rank_of_score(score);
+	} else if (ranking->column.kind != SEGMENT_TEXT_COLUMN) {
+		uint64_t order = find_order(ranking, ref);
+
+		if (order != 0)
+			hit.rank =
+			    ranking->order.is_descending ? ~order : order;
+	} else if (!rank_by_text(ranking, &hit)) {
+		return;
+	}
+	if (hit.text == NULL && last != NULL && hit.rank > last->rank)
+		return;
+	hit.sequence = snapshot_sequence(ranking->snapshot, ref);
+	if (top_list_offer(&ranking->hits, &hit) && hit.text != NULL) {
+		budget_refund(ranking->snapshot->budget,
+		    hit.text_size + TEXT_OVERHEAD_BYTES);
+		mem_free(hit.text);
+	}
+}
+
+void
+ranking_offer_all(struct ranking *ranking, uint32_t part,
+    const struct doc_set *docs, const float *scores)
+{
+	uint16_t *list = ranking->snapshot->scratch->docs;
+	uint32_t count = doc_set_list(docs, list);
+	/* Times and IDs grow with the documents' numbers. */
+	bool is_reversed = ranking->order.is_descending;
+	float score_min = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		uint32_t doc = list[is_reversed ? count - 1 - i : i];
+		float score = scores != NULL ? scores[doc] : 0;
+		const struct hit *last;
+
+		if (score < score_min)
+			continue;
+		ranking_offer(ranking, (struct doc_ref){part, doc}, score);
+		last = top_list_last(&ranking->hits);
+		if (last != NULL && is_by_score(ranking))
+			score_min = last->score;
+	}
+	(void)budget_spend(ranking->snapshot->budget, count);
+}

@@ -1,0 +1,123 @@
+#include "frontend/search/match/snapshot.h"
+
+#include "frontend/search/source/field_values.h"
+#include "frontend/search/vector/vector_value.h"
+
+/* A read of the store may wait for the disk. */
+#define READ_STEPS (16 * (size_t)BUDGET_LOOKUP_STEPS)
+
+void
+snapshot_take(
+    struct snapshot *snapshot, struct segment *const *segments, size_t count)
+{
+	snapshot->keys.kind = SEGMENT_DOCUMENT_KEYS;
+	snapshot->sequences.kind = SEGMENT_NUMBER_COLUMN;
+	snapshot->sequences.field = SEGMENT_OWN_FIELD;
+	snapshot->parts =
+	    budget_new(snapshot->budget, count * sizeof(*snapshot->parts));
+	for (size_t i = 0; i < count; i++) {
+		struct segment *segment = segments[i];
+
+		if (segment->indexed_count == 0)
+			continue;
+		snapshot->parts[snapshot->part_count++] =
+		    (struct snapshot_part){segment_retain(segment),
+			doc_set_retain(segment->indexed)};
+		snapshot->document_count += segment->indexed_count;
+		snapshot->word_count += segment->word_count;
+	}
+}
+
+void
+snapshot_deinit(struct snapshot *snapshot)
+{
+	for (uint32_t i = 0; i < snapshot->part_count; i++) {
+		doc_set_release(snapshot->parts[i].live);
+		segment_release(snapshot->parts[i].segment);
+	}
+	column_deinit(&snapshot->keys);
+	column_deinit(&snapshot->sequences);
+	buffer_deinit(&snapshot->value);
+}
+
+bool
+snapshot_is_damaged(const struct snapshot *snapshot)
+{
+	for (uint32_t i = 0; i < snapshot->part_count; i++)
+		if (snapshot->parts[i].segment->is_damaged)
+			return true;
+	return false;
+}
+
+struct slice
+snapshot_key(struct snapshot *snapshot, struct doc_ref ref)
+{
+	return column_get_key(&snapshot->keys, snapshot_segment(snapshot, ref),
+	    ref.doc, &snapshot->budget->error);
+}
+
+uint64_t
+snapshot_sequence(struct snapshot *snapshot, struct doc_ref ref)
+{
+	return column_get_integer(&snapshot->sequences,
+	    snapshot_segment(snapshot, ref), ref.doc, &snapshot->budget->error);
+}
+
+bool
+snapshot_open(struct snapshot *snapshot, struct doc_ref ref)
+{
+	struct query_budget *budget = snapshot->budget;
+	struct source *source = snapshot->source;
+
+	if (!snapshot->is_open || snapshot->open.part != ref.part ||
+	    snapshot->open.doc != ref.doc) {
+		struct slice key = snapshot_key(snapshot, ref);
+
+		snapshot->open = ref;
+		snapshot->is_open = budget_is_ok(budget) &&
+		    source->open(source, key, &budget->error) &&
+		    source->version.sequence ==
+			snapshot_sequence(snapshot, ref);
+		if (!snapshot->is_open && budget_is_ok(budget))
+			error_set(&budget->error, STATUS_CONFLICT,
+			    "the index differs from the store, and is rebuilt");
+	}
+	return budget_spend(budget, READ_STEPS + source->json.size / 16);
+}
+
+enum loaded
+snapshot_load(struct snapshot *snapshot, struct doc_ref ref,
+    const struct index_field *field, bool as_array, struct slice *out)
+{
+	struct query_budget *budget = snapshot->budget;
+	enum loaded found;
+
+	if (!snapshot_open(snapshot, ref))
+		return LOADED_NOTHING;
+	budget_refund(budget, buffer_size(&snapshot->value));
+	found = field_load(snapshot->source, field, as_array,
+	    budget_room(budget), &snapshot->value, &budget->error);
+
+	*out = buffer_slice(&snapshot->value);
+	return budget_charge(budget, out->size) &&
+		budget_spend(budget, out->size / 16)
+	    ? found
+	    : LOADED_NOTHING;
+}
+
+bool
+snapshot_measure(struct snapshot *snapshot, struct doc_ref ref,
+    const struct query_vector *vector, double *distance)
+{
+	double stored[SEARCH_DIMENSIONS_MAX];
+	bool is_found;
+
+	if (!snapshot_open(snapshot, ref) ||
+	    field_read_vector(snapshot->source, vector->field, stored,
+		&is_found, &snapshot->budget->error) != NULL ||
+	    !is_found)
+		return false;
+	*distance =
+	    vector_distance(&vector->field->vector, vector->exact, stored);
+	return *distance <= vector->radius;
+}

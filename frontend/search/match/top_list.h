@@ -1,0 +1,44 @@
+/*
+ * top_list - keeps the first items of an order, out of any number.
+ *
+ * Failure  Its memory is charged to the query's budget.
+ */
+#ifndef FRONTEND_SEARCH_MATCH_TOP_LIST_H
+#define FRONTEND_SEARCH_MATCH_TOP_LIST_H
+
+#include "frontend/search/query/query_budget.h"
+
+/* The owner sets the members up to `context`, and zeroes the rest. */
+struct top_list {
+	struct query_budget *budget;
+	size_t item_bytes; /* a multiple of 8 */
+	size_t count_max;
+	int (*compare)(const void *a, const void *b, void *context);
+	void *context;
+	size_t count;
+	size_t capacity;
+	uint8_t *items; /* a heap, once the list is full */
+};
+
+void top_list_deinit(struct top_list *list);
+
+static inline void *
+top_list_at(const struct top_list *list, size_t index)
+{
+	return list->items + index * list->item_bytes;
+}
+
+/* Returns the item that a new one must precede; NULL if the list has room. */
+static inline const void *
+top_list_last(const struct top_list *list)
+{
+	return list->count == list->count_max ? list->items : NULL;
+}
+
+/* Returns true if an item was dropped, which is then in *item. */
+bool top_list_offer(struct top_list *list, void *item);
+
+/* Puts the items in order. None may be offered afterwards. */
+void top_list_sort(struct top_list *list);
+
+#endif

@@ -1,0 +1,18 @@
+$(call library,frontend/search,\
+    aggregate/expression.c aggregate/expression_parser.c \
+    aggregate/pipeline.c aggregate/reducer.c aggregate/row.c \
+    aggregate/row_grouper.c aggregate/row_sorter.c aggregate/row_value.c \
+    command/cursors.c command/ft_aggregate.c command/ft_search.c \
+    command/ft_tagvals.c command/search_command.c match/hits.c match/match.c \
+    match/match_terms.c match/nearest_vectors.c match/ranking.c \
+    match/snapshot.c match/top_list.c query/parse_ranges.c \
+    query/parse_terms.c query/query.c query/query_budget.c \
+    query/query_lexer.c query/query_parser.c reply/search_reply.c \
+    segment/doc_set.c segment/entry_map.c segment/segment.c \
+    segment/segment_add.c segment/segment_columns.c segment/segment_file.c \
+    segment/segment_numbers.c segment/segment_records.c \
+    segment/segment_vectors.c source/field_values.c text/analyzer.c \
+    text/term_pattern.c text/words.c vector/vector_code.c \
+    vector/vector_kernel.c vector/vector_value.c,\
+    common/os common/lsm/table frontend/search/schema frontend/redis/protocol,\
+    -lm -lstemmer -lutf8proc)

@@ -1,0 +1,236 @@
+#include "frontend/search/query/parse_terms.h"
+
+#include "common/base/text.h"
+#include "frontend/search/text/term_pattern.h"
+#include "frontend/search/text/words.h"
+
+static struct query_term *
+create_term(
+    struct lexer *lexer, enum term_kind kind, struct slice text, bool folds)
+{
+	struct query_budget *budget = lexer->query->budget;
+	struct query_term *term = budget_new(budget, sizeof(*term));
+
+	if (folds) {
+		buffer_clear(&lexer->folded, SIZE_MAX);
+		words_fold(text, &lexer->folded);
+		text = buffer_slice(&lexer->folded);
+	}
+	if (kind != TERM_EXACT && text.size > TERM_PATTERN_BYTES_MAX)
+		budget_fail(budget,
+		    "ERR a pattern or fuzzy word has at most %u bytes",
+		    TERM_PATTERN_BYTES_MAX);
+	term->kind = kind;
+	term->text = budget_copy(budget, text);
+	return term;
+}
+
+/* Without a star at either end, the term is exact. */
+static struct query_term *
+create_affix(struct lexer *lexer, struct slice text, bool is_suffix,
+    bool is_prefix, bool folds)
+{
+	struct buffer pattern = {0};
+	struct query_term *term;
+
+	if (!is_suffix && !is_prefix)
+		return create_term(lexer, TERM_EXACT, text, folds);
+	if (is_suffix)
+		buffer_append_byte(&pattern, '*');
+	term_pattern_append_literal(&pattern, text);
+	if (is_prefix)
+		buffer_append_byte(&pattern, '*');
+	term = create_term(lexer, TERM_PATTERN, buffer_slice(&pattern), folds);
+	buffer_deinit(&pattern);
+	return term;
+}
+
+/* Parses w'...', or returns NULL. */
+static struct query_term *
+parse_wildcard(struct lexer *lexer, bool folds)
+{
+	struct slice rest = lexer->rest;
+
+	if (!text_take(&rest, "w") || lexer_quoted_size(rest) == 0)
+		return NULL;
+	lexer->rest = rest;
+	return create_term(
+	    lexer, TERM_PATTERN, lexer_take_quoted(lexer), folds);
+}
+
+static struct query_term *
+parse_fuzzy(struct lexer *lexer)
+{
+	struct query_term *term;
+	unsigned edits = 0;
+
+	while (edits < TERM_EDITS_MAX && lexer_accept(lexer, "%"))
+		edits++;
+	term = create_term(lexer, TERM_FUZZY, lexer_take_value(lexer), true);
+	term->edits = edits;
+	while (edits-- > 0)
+		lexer_expect(lexer, "%");
+	return term;
+}
+
+static void
+require_empty_values(struct lexer *lexer, const struct field_mask *mask)
+{
+	const struct index_definition *definition = lexer->query->definition;
+	const struct index_field *last = NULL;
+
+	for (unsigned i = 0; i < definition->field_count; i++) {
+		if (definition->fields[i].type != FIELD_TEXT ||
+		    !field_mask_has(mask, i))
+			continue;
+		last = &definition->fields[i];
+		if ((last->flags & FIELD_INDEXEMPTY) != 0)
+			return;
+	}
+	(void)lexer_require(lexer, last, FIELD_TEXT, FIELD_INDEXEMPTY);
+}
+
+static struct query_term *
+parse_phrase(struct lexer *lexer, const struct field_mask *mask)
+{
+	struct slice text = lexer_take_quoted(lexer);
+	struct query_term *first = NULL;
+	struct query_term **link = &first;
+
+	if (text.size == 0) {
+		require_empty_values(lexer, mask);
+		return create_term(lexer, TERM_EXACT, text, false);
+	}
+	while (budget_is_ok(lexer->query->budget) &&
+	    words_next(&text, &lexer->token)) {
+		struct slice word = buffer_slice(&lexer->token);
+
+		if (analyzer_is_stop_word(lexer->query->analyzer, word))
+			continue;
+		*link = create_term(lexer, TERM_EXACT, word, false);
+		link = &(*link)->next;
+	}
+	return first;
+}
+
+static struct query_term *
+parse_word(struct lexer *lexer, bool is_suffix)
+{
+	const struct query *query = lexer->query;
+	struct slice text = lexer_take_value(lexer);
+	struct query_term *term = create_affix(
+	    lexer, text, is_suffix, text_take(&lexer->rest, "*"), true);
+
+	if (term->kind == TERM_PATTERN)
+		return term;
+	if (analyzer_is_stop_word(query->analyzer, term->text))
+		return NULL;
+	if (!query->is_verbatim) {
+		term->kind = TERM_STEMMED;
+		term->stem = budget_copy(query->budget,
+		    analyzer_stem(
+			query->analyzer, query->language, term->text));
+		term->is_stem_a_word = slice_equal(term->stem,
+		    analyzer_stem(query->analyzer, query->definition->language,
+			term->stem));
+	}
+	return term;
+}
+
+struct query_node *
+parse_text(struct lexer *lexer, const struct field_mask *mask)
+{
+	int next = lexer_peek(lexer);
+	struct query_term *terms;
+	struct query_node *node;
+
+	if (next == '"' || next == '\'') {
+		terms = parse_phrase(lexer, mask);
+	} else if (next == '%') {
+		terms = parse_fuzzy(lexer);
+	} else if (lexer_accept(lexer, "*")) {
+		if (words_span(lexer->rest) == 0 &&
+		    !slice_starts_with(lexer->rest, slice_of_string("$")))
+			return query_node_create(lexer->query, NODE_ALL, NULL);
+		terms = parse_word(lexer, true);
+	} else {
+		terms = parse_wildcard(lexer, true);
+		if (terms == NULL)
+			terms = parse_word(lexer, false);
+	}
+	if (terms == NULL)
+		return NULL;
+	node = query_node_create(
+	    lexer->query, terms->next != NULL ? NODE_PHRASE : NODE_WORD, NULL);
+	node->terms = terms;
+	node->mask = mask;
+	return node;
+}
+
+/* Consumes text up to `|`, `}` or `*`, and leaves out the blanks at its end. */
+static struct slice
+take_bare_tag(struct lexer *lexer)
+{
+	struct slice rest = lexer->rest;
+	size_t size = 0;
+
+	for (size_t i = 0; i < rest.size; i++) {
+		uint8_t byte = rest.data[i];
+
+		if (byte == '|' || byte == '}' || byte == '*')
+			break;
+		i += byte == '\\' && i + 1 < rest.size;
+		if (!isspace(byte))
+			size = i + 1;
+	}
+	if (size == 0)
+		lexer_fail(lexer, "Syntax error");
+	lexer->rest = text_behind(rest, size);
+	return slice_of(rest.data, size);
+}
+
+static struct query_term *
+parse_tag(struct lexer *lexer, const struct index_field *field)
+{
+	bool folds = (field->flags & FIELD_CASESENSITIVE) == 0;
+	bool is_suffix = lexer_accept(lexer, "*");
+	struct query_term *term =
+	    is_suffix ? NULL : parse_wildcard(lexer, folds);
+	struct slice text;
+
+	if (term != NULL)
+		return term;
+	if (slice_starts_with(lexer->rest, slice_of_string("$"))) {
+		text = lexer_take_value(lexer);
+	} else {
+		buffer_replace(&lexer->token,
+		    lexer_quoted_size(lexer->rest) > 0
+			? lexer_take_quoted(lexer)
+			: take_bare_tag(lexer));
+		words_unescape(&lexer->token);
+		text = buffer_slice(&lexer->token);
+	}
+	if (text.size == 0)
+		(void)lexer_require(lexer, field, FIELD_TAG, FIELD_INDEXEMPTY);
+	return create_affix(
+	    lexer, text, is_suffix, text_take(&lexer->rest, "*"), folds);
+}
+
+struct query_node *
+parse_tags(struct lexer *lexer, const struct index_field *field)
+{
+	struct query_node *node =
+	    query_node_create(lexer->query, NODE_TAGS, NULL);
+
+	if (!lexer_require(lexer, field, FIELD_TAG, 0))
+		return NULL;
+	node->field = field;
+	do {
+		struct query_term *term = parse_tag(lexer, field);
+
+		term->next = node->terms;
+		node->terms = term;
+	} while (lexer_accept(lexer, "|"));
+	lexer_expect(lexer, "}");
+	return node;
+}

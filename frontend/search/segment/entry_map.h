@@ -1,0 +1,58 @@
+/*
+ * entry_map - the entries of a segment in memory: named lists that grow.
+ *
+ * Most lists have one short item, which is stored beside the name.
+ *
+ * Threads  Any number of readers, once nothing is added any more.
+ */
+#ifndef FRONTEND_SEARCH_SEGMENT_ENTRY_MAP_H
+#define FRONTEND_SEARCH_SEGMENT_ENTRY_MAP_H
+
+#include "common/base/arena.h"
+#include "frontend/search/segment/segment_format.h"
+
+struct map_entry {
+	uint8_t *data;
+	uint32_t size;
+	uint32_t capacity;
+	uint16_t name_size;
+	uint8_t name[];
+};
+
+/* A zeroed map is empty. */
+struct entry_map {
+	struct map_entry **entries; /* in the order of their creation */
+	size_t count;
+	size_t bytes; /* of memory */
+	size_t list_bytes_max;
+	struct map_slot *slots;
+	size_t slot_count;
+	struct arena memory;
+};
+
+void entry_map_deinit(struct entry_map *map);
+
+/* Returns NULL if there is no such entry. */
+struct map_entry *
+entry_map_find(const struct entry_map *map, const struct entry_name *name);
+
+/* Adds `size` zeroes to the entry's list, and creates the entry if needed. */
+struct map_entry *entry_map_extend(
+    struct entry_map *map, const struct entry_name *name, size_t size);
+
+/* Writes ENTRY_HEAD_BYTES and the suffix, and returns them. */
+struct slice entry_name_encode(const struct entry_name *name, uint8_t *out);
+
+static inline struct slice
+map_entry_name(const struct map_entry *entry)
+{
+	return slice_of(entry->name, entry->name_size);
+}
+
+static inline struct slice
+map_entry_list(const struct map_entry *entry)
+{
+	return slice_of(entry->data, entry->size);
+}
+
+#endif

@@ -1,0 +1,54 @@
+/*
+ * field_values - the values that a field has in the open document of a source.
+ *
+ * A `problem` is the reason why a document cannot be indexed: a static string,
+ * or NULL. It depends on the document alone, so all nodes agree on it.
+ */
+#ifndef FRONTEND_SEARCH_SOURCE_FIELD_VALUES_H
+#define FRONTEND_SEARCH_SOURCE_FIELD_VALUES_H
+
+#include "frontend/search/schema/definition.h"
+#include "frontend/search/source/source.h"
+
+struct field_value {
+	struct slice text; /* of a JSON string: unescaped */
+	bool is_loaded_form; /* field_load() gives this text, too */
+};
+
+/* Returns a problem, which ends the visit. */
+typedef const char *
+field_visitor(void *context, const struct field_value *value);
+
+/* Visits the values other than null, and returns the first problem. */
+const char *field_visit(struct source *source, const struct index_field *field,
+    field_visitor *visit, void *context, struct error *err);
+
+/* Returns a problem. Sets *found, and if that is true, the vector. */
+const char *
+field_read_vector(struct source *source, const struct index_field *field,
+    double *out, bool *found, struct error *err);
+
+enum loaded {
+	LOADED_NOTHING,
+	LOADED_TEXT,
+	LOADED_NUMBER, /* of JSON */
+};
+
+/*
+ * Replaces `out` with what a reply shows. For JSON that is the first match, or
+ * an array of all of them, cut off after `bytes_max`.
+ */
+enum loaded field_load(struct source *source, const struct index_field *field,
+    bool as_array, size_t bytes_max, struct buffer *out, struct error *err);
+
+/* Returns false for NaN, and for text that is not a number. */
+bool field_parse_number(struct slice text, double *out);
+
+/* Returns true if the field's values sort in lower case. */
+static inline bool
+field_sorts_folded(const struct index_field *field)
+{
+	return (field->flags & (FIELD_UNF | FIELD_CASESENSITIVE)) == 0;
+}
+
+#endif

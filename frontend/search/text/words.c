@@ -1,0 +1,161 @@
+#include "frontend/search/text/words.h"
+
+#include <utf8proc.h>
+
+#include "common/base/text.h"
+#include "common/codec/utf8.h"
+
+#define BYTE_ORDER_MARK 0xfeffU
+#define FINAL_SIGMA 0x3c2
+#define SIGMA 0x3c3
+/* A byte that is not UTF-8 has this code, plus its value. */
+#define STRAY_BYTE 0x110000U
+
+static bool
+is_ascii_letter(uint8_t byte)
+{
+	return (uint8_t)((byte | 0x20) - 'a') < 26 ||
+	    (uint8_t)(byte - '0') < 10 || byte == '_';
+}
+
+/* In `C:\temp` the backslash escapes nothing, and is a separator. */
+static bool
+is_escape(struct slice text)
+{
+	return text.data[0] == '\\' && text.size > 1 && text.data[1] < 0x80 &&
+	    !isalnum(text.data[1]);
+}
+
+static bool
+is_wide_blank(uint32_t code)
+{
+	utf8proc_category_t category = utf8proc_category((int32_t)code);
+
+	return code == BYTE_ORDER_MARK ||
+	    (category >= UTF8PROC_CATEGORY_ZS &&
+		category <= UTF8PROC_CATEGORY_ZP);
+}
+
+uint32_t
+words_take_character(struct slice *text)
+{
+	uint32_t code = text->data[0];
+	size_t size = utf8_sequence_size(text->data, text->size);
+
+	if (size == 0) {
+		*text = text_behind(*text, 1);
+		return code < 0x80 ? code : STRAY_BYTE + code;
+	}
+	code &= 0x7fU >> size;
+	for (size_t i = 1; i < size; i++)
+		code = code << 6 | (text->data[i] & 0x3fU);
+	*text = text_behind(*text, size);
+	return code;
+}
+
+size_t
+words_span(struct slice text)
+{
+	struct slice rest = text;
+
+	while (rest.size > 0) {
+		struct slice after = rest;
+
+		if (is_ascii_letter(rest.data[0]))
+			rest = text_behind(rest, 1);
+		else if (is_escape(rest))
+			rest = text_behind(rest, 2);
+		else if (rest.data[0] >= 0x80 &&
+		    !is_wide_blank(words_take_character(&after)))
+			rest = after;
+		else
+			break;
+	}
+	return text.size - rest.size;
+}
+
+static void
+append_converted(
+    struct slice text, int32_t (*convert)(int32_t code), struct buffer *out)
+{
+	while (text.size > 0) {
+		uint32_t code = words_take_character(&text);
+
+		if (code >= STRAY_BYTE)
+			buffer_append_byte(out, (uint8_t)(code - STRAY_BYTE));
+		else
+			buffer_commit(out,
+			    utf8_encode((uint32_t)convert((int32_t)code),
+				buffer_reserve(out, UTF8_BYTES_MAX)));
+	}
+}
+
+/* Greek has two small sigmas for one capital. */
+static int32_t
+fold_character(int32_t code)
+{
+	return code == FINAL_SIGMA ? SIGMA : utf8proc_tolower(code);
+}
+
+void
+words_fold(struct slice text, struct buffer *out)
+{
+	uint8_t *folded = buffer_reserve(out, text.size + 1);
+	size_t size = 0;
+
+	for (; size < text.size && text.data[size] < 0x80; size++) {
+		uint8_t byte = text.data[size];
+
+		folded[size] = (uint8_t)(byte - 'A') < 26 ? byte | 0x20 : byte;
+	}
+	buffer_commit(out, size);
+	if (size < text.size)
+		append_converted(text_behind(text, size), fold_character, out);
+}
+
+void
+words_raise(struct slice text, struct buffer *out)
+{
+	append_converted(text, utf8proc_toupper, out);
+}
+
+void
+words_unescape(struct buffer *text)
+{
+	uint8_t *bytes = text->data;
+	size_t end = text->end;
+	size_t kept = text->start;
+
+	for (size_t i = kept; i < end; i++) {
+		i += is_escape(slice_of(bytes + i, end - i));
+		bytes[kept++] = bytes[i];
+	}
+	text->end = kept;
+}
+
+bool
+words_next(struct slice *text, struct buffer *word)
+{
+	size_t size;
+
+	while ((size = words_span(*text)) == 0) {
+		if (text->size == 0)
+			return false;
+		(void)words_take_character(text);
+	}
+	word->end = word->start;
+	words_fold(slice_of(text->data, size), word);
+	words_unescape(word);
+	*text = text_behind(*text, size);
+	return true;
+}
+
+struct slice
+words_trim(struct slice text)
+{
+	while (text.size > 0 && isspace(text.data[0]))
+		text = text_behind(text, 1);
+	while (text.size > 0 && isspace(text.data[text.size - 1]))
+		text.size--;
+	return text;
+}

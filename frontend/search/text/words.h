@@ -1,0 +1,36 @@
+/*
+ * words - splits text into words, and folds their case.
+ *
+ * A word ends at a blank, a control character, or ASCII punctuation other than
+ * `_`, unless a backslash precedes it. Bytes that are not UTF-8 are letters.
+ * A change of these rules needs a new SEGMENT_VERSION.
+ *
+ * Threads  Pure.
+ */
+#ifndef FRONTEND_SEARCH_TEXT_WORDS_H
+#define FRONTEND_SEARCH_TEXT_WORDS_H
+
+#include "common/base/buffer.h"
+
+/* Consumes one character of a text that is not empty, and returns its code. */
+uint32_t words_take_character(struct slice *text);
+
+/* Returns the size of the word at the start of the text, with its escapes. */
+size_t words_span(struct slice text);
+
+/* Appends the text in lower case. */
+void words_fold(struct slice text, struct buffer *out);
+
+/* Appends the text in upper case. */
+void words_raise(struct slice text, struct buffer *out);
+
+/* Removes the backslashes that escape a separator. */
+void words_unescape(struct buffer *text);
+
+/* Replaces `word` with the next word, folded. Returns false at the end. */
+bool words_next(struct slice *text, struct buffer *word);
+
+/* Returns the text without ASCII white space at its ends. */
+struct slice words_trim(struct slice text);
+
+#endif
