@@ -53,7 +53,8 @@ MODULES := common/base common/revision common/executor common/log \
     frontend/search/schema frontend/workers/exporter frontend/http \
     frontend/binary frontend/redis/protocol frontend/redis/table frontend/redis/search frontend/redis \
     frontend/redis/search/http frontend/workers/script/lua frontend/workers/script \
-    frontend/workers/saver frontend/workers/sharder frontend/workers/indexer \
+    frontend/workers/saver frontend/workers/sharder \
+    frontend/search frontend/workers/indexer \
     replicator/protocol replicator/log replicator/bootstrap \
     frontend/kvctl/migration frontend/kvctl packaging/redis replicator/transport \
     replicator/core replicator/node replicator/audit replicator/writes \

@@ -1,0 +1,98 @@
+/*
+ * index - the segments of one index, and the work that separates them from the
+ * store.
+ *
+ * For each key, either the segments have exactly the store's document as their
+ * only live one, or the key is pending: in the ring, in `changes`, in one of the
+ * `ranges`, in `additions`, or due. An index without pending keys is current.
+ */
+#ifndef FRONTEND_WORKERS_INDEXER_INDEX_H
+#define FRONTEND_WORKERS_INDEXER_INDEX_H
+
+#include "frontend/search/text/analyzer.h"
+#include "frontend/workers/indexer/index_figures.h"
+#include "frontend/workers/indexer/segment_writer.h"
+#include "frontend/workers/indexer/store_source.h"
+
+/* What all indexes share. */
+struct index_shared {
+	struct view_reader *view;
+	struct store_source source; /* on that view */
+	struct segment_writer writer;
+	struct languages *languages;
+	uint8_t lineage[SEGMENT_LINEAGE_BYTES];
+	TAILQ_HEAD(, index) busy; /* the indexes that may have work */
+	size_t change_bytes;
+	size_t change_bytes_max;
+	struct index *dissolving; /* one at a time, so its segments get full */
+};
+
+/* Keys that must be compared with the store. */
+struct pending_range {
+	struct buffer start;
+	struct buffer end; /* empty: none */
+};
+
+struct index {
+	struct named named; /* by its hash */
+	struct index_shared *shared;
+	uint64_t hash; /* of the database, the name and the definition */
+	bool is_defined; /* else it only has files, which may be used again */
+	bool is_new; /* defined while this process ran, and not built yet */
+	unsigned undefined_ticks;
+	unsigned command_count; /* which borrow the definition */
+	unsigned database;
+	struct slice name;
+	struct index_definition definition;
+	struct analyzer analyzer;
+	struct key_range *spans; /* of its prefixes: sorted and disjoint */
+	size_t span_count;
+	struct arena memory;
+	struct segment **segments; /* the oldest is first */
+	size_t segment_count;
+	/* The pending keys: */
+	struct buffer changes; /* each is a sequence and a key */
+	struct pending_range *ranges; /* the last is next */
+	size_t range_count;
+	struct buffer additions; /* distinct keys without a live document */
+	uint64_t compared_count; /* of keys, since there are ranges */
+	double progress;
+	uint64_t behind_since_ms; /* 0: it was current when it last worked */
+	struct error failure; /* why it could not advance */
+	bool is_paused; /* after that failure, until the next tick */
+	uint64_t last_turn; /* in which a query has made it work */
+	bool is_busy;
+	TAILQ_ENTRY(index) busy_link;
+};
+
+/* Fails if this release cannot read the definition. */
+enum status index_define(struct index *index, unsigned database,
+    struct slice name, struct slice stored, struct error *err) MUST_CHECK;
+void index_undefine(struct index *index);
+
+/* Keeps the files of the segments that were not removed. */
+void index_deinit(struct index *index);
+
+void index_add_segment(struct index *index, struct segment *segment);
+void index_remove_segment(struct index *index, size_t position);
+
+/* Moves the index to the end of the busy list, or off it. */
+void index_set_busy(struct index *index, bool is_busy);
+
+/* Starts the clock of its lag, and makes the index busy. */
+void index_note_behind(struct index *index);
+
+/* These add pending keys. */
+void
+index_note_change(struct index *index, struct slice key, uint64_t sequence);
+void index_note_range(struct index *index, const struct key_range *range);
+void index_note_all(struct index *index);
+
+void index_finish_range(struct index *index);
+
+/* Points the shared source at the index's documents, and returns it. */
+struct store_source *index_source(const struct index *index);
+
+struct index_figures index_get_figures(const struct index *index);
+
+#endif

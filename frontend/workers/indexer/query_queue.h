@@ -1,0 +1,38 @@
+/*
+ * query_queue - the requests of the frontends, from their arrival to the reply.
+ *
+ *   ARRIVED --a round--> WAITING --the index is current--> RUNNING --> reply
+ *
+ * A request that cannot run soon is returned as BUSY, and its frontend sends it
+ * again. So the queries of one index cannot take all connections.
+ */
+#ifndef FRONTEND_WORKERS_INDEXER_QUERY_QUEUE_H
+#define FRONTEND_WORKERS_INDEXER_QUERY_QUEUE_H
+
+#include "frontend/search/command/cursors.h"
+#include "frontend/workers/indexer/follower.h"
+
+struct ipc_request;
+
+struct query_queue {
+	struct follower *follower;
+	struct query_memory memory;
+	struct cursors cursors;
+	struct match_scratch *scratch; /* made for the first query */
+	TAILQ_HEAD(, queued_query) queries;
+	uint64_t turn;
+};
+
+void query_queue_init(struct query_queue *queue, struct follower *follower);
+void query_queue_deinit(struct query_queue *queue);
+
+void query_queue_add(struct query_queue *queue, struct ipc_request *request,
+    struct slice payload);
+
+/*
+ * Gives each query a slice of time. Call right after a round that began after
+ * their arrival, also if it failed. Returns true if more could be done now.
+ */
+bool query_queue_run(struct query_queue *queue);
+
+#endif
