@@ -3,7 +3,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/types/hash_fields.h"
 #include "common/types/opaque.h"
-#include "common/types/json/value_json.h"
+#include "common/types/value_module.h"
 #include "frontend/core/store/tcp_reader.h"
 
 #define PAGE_STEPS 4096U
