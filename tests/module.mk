@@ -357,6 +357,27 @@ test-json: deps-shard-clients ## test JSON with its clients, a model and Kvrocks
 	@KVSTORE_BUILD=$(BUILD) KILLS=20 ./tests/system/json/test_json_failover
 	@KVSTORE_BUILD=$(BUILD) ALL_SIZES=1 ./tests/matrix/test_json_types
 
+# RedisVL needs an older redis-py than the newest, so each has its own Python.
+SEARCH_CLIENTS := $(abspath $(CLIENTS))/search
+.PHONY: test-search
+test-search: deps-search ## test search with its clients, a model and RediSearch (installs them)
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
+	@mkdir -p $(SEARCH_CLIENTS)
+	@cp tests/clients/search/package.json $(SEARCH_CLIENTS)
+	@npm install --prefix $(SEARCH_CLIENTS) --no-audit --no-fund --silent
+	@for package in redis-py=7.4.0 redisvl=0.16.0; do \
+	    prefix=$(SEARCH_CLIENTS)/$${package%=*}; \
+	    test -x $$prefix/bin/python || micromamba create --quiet --yes \
+		--prefix $$prefix --override-channels --channel conda-forge \
+		$$package || exit; done
+	@KVSTORE_BUILD=$(BUILD) ./tests/clients/test_search_clients
+	@KVSTORE_BUILD=$(BUILD) QUERIES=20000 ./tests/system/search/test_search_model
+	@KVSTORE_BUILD=$(BUILD) QUERIES=20000 \
+	    ./tests/system/search/test_search_redisearch
+	@KVSTORE_BUILD=$(BUILD) VECTORS=500000 INDEXES=5000 \
+	    ./tests/system/search/test_search_limits
+	@KVSTORE_BUILD=$(BUILD) ./tests/system/search/test_search_failures
+
 .PHONY: test-shard-clients
 test-shard-clients: deps-shard-clients ## test cluster clients on shards (installs them)
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs

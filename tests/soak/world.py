@@ -14,7 +14,7 @@ from support.nodes.kvctl import kvctl_text
 from support.nodes.metrics import metric
 from support.nodes.node import PATIENCE, Node
 
-CACHE_DATABASE, QUOTA_DATABASE, LISTING_DATABASE = 1, 2, 3
+CACHE_DATABASE, QUOTA_DATABASE, LISTING_DATABASE, SEARCH_DATABASE = 1, 2, 3, 4
 LIMIT_BYTES = 1 << 20
 # Small memtables cause flushes and compactions within seconds.
 SETTINGS = """
@@ -22,6 +22,7 @@ tcp: {workers: 2}
 http: {workers: 1}
 scripts: {workers: 2}
 memory: {max_mem_size: 2MiB}
+search: {segment_documents: 64}
 limits: {database_sizes: [%d=%dB:allkeys-lru, %d=%dB]}
 """ % (CACHE_DATABASE, LIMIT_BYTES, QUOTA_DATABASE, LIMIT_BYTES)
 AUDIT = {"KVSTORE_CLUSTER_AUDIT_INTERVAL": "1s",

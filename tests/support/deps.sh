@@ -84,6 +84,7 @@ queues="$build python3 redis-server python3-redis
     php-illuminate-queue php-illuminate-redis php-predis php-redis
     php-symfony-lock php-symfony-messenger php-symfony-redis-messenger
     python3-celery python3-rq ruby-sidekiq"
+search="$test python3-redis python3-xxhash redis-redisearch"
 # An npm that came with another installation of Node.js serves as well.
 command -v npm >/dev/null || {
 	images="$images nodejs npm"
@@ -91,6 +92,7 @@ command -v npm >/dev/null || {
 	bullmq="$bullmq nodejs npm"
 	clients="$clients nodejs npm"
 	queues="$queues nodejs npm"
+	search="$search nodejs npm"
 }
 # libFuzzer is clang's; llvm prints stacks and measures coverage.
 fuzz="$unit clang libclang-rt-dev llvm"
@@ -106,7 +108,7 @@ page="$build python3 chromium nginx-light nodejs"
 known='build run unit node test all torture ext4 moving upgrade deb packages
     bare torn images bench manual engine peers cluster clients queues fuzz fmt
     tidy lint page valkey bullmq chart image cross sysroot emulated dockerfile
-    release_0_1'
+    release_0_1 search'
 wanted=
 add() {
 	for package; do

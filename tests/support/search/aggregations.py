@@ -1,0 +1,141 @@
+"""Random pipelines of FT.AGGREGATE, and the rows that they must return."""
+
+import math
+import operator
+import random
+from collections.abc import Callable
+from typing import Any
+
+from support.search.conditions import COMPARISONS
+from support.search.schema import Row
+
+Expression = tuple[str, Callable[[dict], Any]]
+
+# All results are exact in binary, so that filters and ties are certain.
+OPERATORS = {"+": operator.add, "-": operator.sub, "*": operator.mul,
+             "!=": operator.ne, **COMPARISONS,
+             "&&": lambda left, right: bool(left and right),
+             "||": lambda left, right: bool(left or right)}
+FUNCTIONS = {"abs(%s)": abs, "floor(%s)": math.floor, "ceil(%s)": math.ceil,
+             "(!(%s))": operator.not_, "(%s / 4)": lambda value: value / 4,
+             "(1 + %s * 2 - 3 - 1)": lambda value: value * 2 - 3,
+             "(floor(abs(%s)) %% 3)": lambda value: int(abs(value)) % 3,
+             "sqrt((%s) ^ 2)": abs}
+OPERANDS: dict[str, Callable[[dict], Any]] = {
+    "@n": lambda row: row["n"], "2.5": lambda row: 2.5, "-3": lambda row: -3,
+    "strlen(@__key)": lambda row: len(row["__key"]),
+    "exists(@title)": lambda row: row["title"] is not None,
+    "startswith(@kind, 'bo')": lambda row: row["kind"] == "book",
+    'contains(@kind, "m")': lambda row: row["kind"].count("m"),
+    "(upper(@kind) == 'FILM')": lambda row: row["kind"] == "film",
+    "(@kind < lower('GAME'))": lambda row: row["kind"] < "game",
+    "floor(log(exp(@n / 8)) + 0.01)": lambda row: row["n"] // 8}
+REDUCERS: dict[tuple, Callable[[list], Any]] = {
+    ("COUNT", 0): len, ("SUM", 1, "@n"): sum, ("MIN", 1, "@n"): min,
+    ("MAX", 1, "@n"): max, ("TOLIST", 1, "@n"): set,
+    ("AVG", 1, "@n"): lambda values: sum(values) / len(values),
+    ("COUNT_DISTINCT", 1, "@n"): lambda values: len(set(values)),
+    ("FIRST_VALUE", 4, "@n", "BY", "@n", "DESC"): max}
+
+
+def random_expression(chance: random.Random, depth: int) -> Expression:
+    if depth == 0:
+        text = chance.choice(("@n", chance.choice(list(OPERANDS))))
+        return text, OPERANDS[text]
+    text, left = random_expression(chance, depth - 1)
+    if chance.random() < 0.4:
+        form, function = chance.choice(list(FUNCTIONS.items()))
+        return form % text, lambda row: function(left(row))
+    other, right = random_expression(chance, chance.randrange(depth))
+    sign, combine = chance.choice(list(OPERATORS.items()))
+    return ("(%s %s %s)" % (text, sign, other),
+            lambda row: combine(left(row), right(row)))
+
+
+def sort_missing_last(items: list, value_of: Callable[[Any], Any],
+                      direction: str) -> list:
+    """Ties keep their order, in both directions."""
+    valued = [(value_of(item), item) for item in items]
+    present = sorted((pair for pair in valued if pair[0] is not None),
+                     key=operator.itemgetter(0), reverse=direction == "DESC")
+    return [item for _, item in present] + [
+        item for value, item in valued if value is None]
+
+
+def is_same_value(expected: Any, found: Any) -> bool:
+    if expected is None or found is None:
+        return expected is found
+    if isinstance(expected, str):
+        return expected == found.decode()
+    if isinstance(expected, set):
+        return sorted(expected) == sorted(map(float, found))
+    return math.isclose(expected, float(found), rel_tol=1e-10)
+
+
+class Pipeline:
+    """`words` are the steps, and `rows` their result."""
+
+    def __init__(self, chance: random.Random, rows: dict[str, Row]) -> None:
+        self.chance = chance
+        self.words: list = ["LOAD", 4, "@__key", "@n", "@kind", "@title"]
+        self.rows = [{"__key": key, "n": row.first("n"),
+                      "kind": row.first("kind"), "title": row.first("title")}
+                     for key, row in rows.items()]
+        columns = ["n", "kind"]
+        if chance.random() < 0.6:
+            self.compute("x")
+            columns.append("x")
+        columns = chance.sample(columns, chance.randint(1, 2))
+        if chance.random() < 0.5:
+            self.group(columns)
+            self.sort(columns)
+        else:
+            self.sort([*columns, "__key"])
+
+    def filter(self, text: str, test: Callable[[dict], Any]) -> None:
+        self.words += ["FILTER", text]
+        self.rows = list(filter(test, self.rows))
+
+    def require(self, name: str) -> None:
+        self.filter("exists(@%s)" % name, lambda row: row[name] is not None)
+
+    def compute(self, name: str) -> None:
+        self.require("n")
+        self.require("kind")
+        text, evaluate = random_expression(self.chance, 2)
+        self.words += ["APPLY", text, "AS", name]
+        for row in self.rows:
+            row[name] = evaluate(row)
+        if self.chance.random() < 0.4:
+            self.filter(*random_expression(self.chance, 1))
+
+    def group(self, columns: list[str]) -> None:
+        self.require("n")
+        groups: dict[tuple, list] = {}
+        for row in self.rows:
+            groups.setdefault(tuple(map(row.get, columns)), []).append(row["n"])
+        self.words += ["GROUPBY", len(columns), *("@" + one for one in columns)]
+        self.rows = [dict(zip(columns, values)) for values in groups]
+        for reducer in self.chance.sample(list(REDUCERS), 3):
+            name = "r_" + reducer[0].lower()
+            self.words += ["REDUCE", *reducer, "AS", name]
+            for row, values in zip(self.rows, groups.values()):
+                row[name] = REDUCERS[reducer](values)
+
+    def sort(self, columns: list[str]) -> None:
+        order = [(one, self.chance.choice(("ASC", "DESC"))) for one in columns]
+        self.words += ["SORTBY", 2 * len(order)]
+        for name, direction in order:
+            self.words += ["@" + name, direction]
+        for name, direction in reversed(order):
+            self.rows = sort_missing_last(self.rows, operator.itemgetter(name),
+                                          direction)
+        offset, count = self.chance.randrange(3), self.chance.randint(1, 40)
+        self.words += ["LIMIT", offset, count] if offset else ["MAX", count]
+        self.rows = self.rows[offset:offset + count]
+
+    def check(self, found: list[dict]) -> None:
+        for expected, row in zip(self.rows, found):
+            assert all(is_same_value(expected.get(name), row.get(name))
+                       for name in {*expected, *row}), (expected, row)
+        assert len(found) == len(self.rows), (self.rows, found)
