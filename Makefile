@@ -61,6 +61,7 @@ MODULES := common/base common/revision common/executor common/log \
     replicator/apply replicator/reads replicator/pubsub replicator/snapshots replicator/repair \
     replicator/membership replicator/service \
     tests/support tests/support/apply tests/support/lua tests/support/memory \
+    tests/support/search \
     tests/support/sink tests/support/ipc tests/support/loop \
     tests/support/transport tests/linear \
     tests/fuzz

@@ -16,3 +16,5 @@ $(call library,frontend/search,\
     vector/vector_kernel.c vector/vector_value.c,\
     common/os common/lsm/table frontend/search/schema frontend/redis/protocol,\
     -lm -lstemmer -lutf8proc)
+$(call unit_tests,frontend/search,test_snapshot test_vector_code,\
+    tests/support/search)

@@ -215,7 +215,8 @@ on_start(void *context, struct worker *worker, struct error *err)
 	if (ipc_server_create(loop, &server, &indexer->server, err) !=
 	    STATUS_OK)
 		return err->code;
-	/* This enters the sandbox, which a thread started before would escape. */
+	index_report_begin(indexer->follower.runtime_directory);
+/* This enters the sandbox, which a thread started before would escape. */
 	worker_ready(worker);
 	segment_writer_start(&indexer->shared.writer, loop);
 	index_catalog_init(&indexer->catalog, &indexer->shared);
