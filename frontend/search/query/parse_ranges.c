@@ -51,20 +51,21 @@ parse_circle(struct lexer *lexer, const struct index_field *field)
 	double *const numbers[] = {&circle->middle.longitude,
 	    &circle->middle.latitude, &circle->radius};
 	struct slice start;
-int unit;
+	int unit;
 
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
 		*numbers[i] = lexer_take_number(lexer);
 		(void)lexer_accept(lexer, ",");
 	}
 	start = lexer->rest;
-unit = arguments_find_word(lexer_take_value(lexer), units);
-if (unit < 0) {
-lexer->rest = start;
-lexer_fail(lexer, "Invalid GeoFilter unit (use m, km, mi or ft)");
-return NULL;
-}
-if (!point_is_valid(circle->middle) || circle->radius < 0)
+	unit = arguments_find_word(lexer_take_value(lexer), units);
+	if (unit < 0) {
+		lexer->rest = start;
+		lexer_fail(
+		    lexer, "Invalid GeoFilter unit (use m, km, mi or ft)");
+		return NULL;
+	}
+	if (!point_is_valid(circle->middle) || circle->radius < 0)
 		lexer_fail(
 		    lexer, "Invalid GeoFilter longitude, latitude or radius");
 	circle->radius *= metres[unit];
