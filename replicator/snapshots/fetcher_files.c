@@ -18,6 +18,7 @@
 #include "common/store/store_files.h"
 #include "common/store/store_layout.h"
 #include "replicator/snapshots/adopted_file.h"
+#include "common/store/store_mark.h"
 
 void
 fetcher_files_init(struct fetcher_files *work, struct file_system *fs,
@@ -337,6 +338,7 @@ fetcher_run_seal(struct executor_job *job)
 	    .tables = mem_new_array(count + 1, sizeof(*adopted.tables)),
 	    .count = count,
 	};
+	char shard[PATH_BYTES_MAX];
 	enum status status;
 
 	/* In this order: the file speaks of a copy that is there. */
@@ -348,6 +350,10 @@ fetcher_run_seal(struct executor_job *job)
 		    adopted_save(work->fs, work->data_directory, &adopted, err);
 	if (status == STATUS_OK)
 		status = note_archive_gap(work, err);
+	/* Indexes of a store that is repaired may have wrong contents. */
+	store_path(shard, work->data_directory, STORE_ONLY_SHARD, "");
+	if (status == STATUS_OK && work->is_healing)
+		status = store_mark_remove(work->fs, shard, STORE_LINEAGE, err);
 	note_status(work, status);
 	adopted_deinit(&adopted);
 }

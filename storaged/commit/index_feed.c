@@ -141,6 +141,9 @@ index_feed_tick(struct index_feed *feed, uint64_t sequence, uint64_t now_ms)
 	struct buffer bytes = {0};
 	struct error ignored;
 
+	/* The runtime directory may have been full: the next commit retries. */
+	if (feed->ring == NULL)
+		feed->config = NULL;
 	if (feed->ring == NULL ||
 	    feed_writer_tick(feed->ring, now_ms, &ignored) != STATUS_OK)
 		return;

@@ -79,6 +79,8 @@ index_take_changes(struct index *index, struct error *err)
 		find_changed(index->segments[i], keys, count, err);
 		progress_report_now();
 	}
+	if (err->code != STATUS_OK)
+		return;
 	list_additions(index, keys, count);
 	index->shared->change_bytes -= taken;
 	buffer_consume(&index->changes, taken);

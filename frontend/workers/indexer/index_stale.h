@@ -3,7 +3,7 @@
  *
  * Each function takes a small part of the pending keys. It clears the live bits
  * of stale documents, and lists the keys to be read in `additions`, which must
- * be empty. After a failure, the caller must make all keys pending.
+ * be empty. A call that fails can be repeated.
  */
 #ifndef FRONTEND_WORKERS_INDEXER_INDEX_STALE_H
 #define FRONTEND_WORKERS_INDEXER_INDEX_STALE_H

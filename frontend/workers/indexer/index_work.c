@@ -144,14 +144,12 @@ index_distrust(struct index *index, const struct error *cause)
 		index->segments[i]->is_damaged = true;
 }
 
-/* A step that fails midway may have missed keys. Damage heals without a pause. */
+/* A damaged segment is replaced at once. Any other failure takes a pause. */
 static void
 recover(struct index *index)
 {
-	if (index->failure.code == STATUS_OK)
-		return;
-	index_note_all(index);
-	if (index_report_damage(index, &index->failure))
+	if (index->failure.code != STATUS_OK &&
+	    index_report_damage(index, &index->failure))
 		index->failure.code = STATUS_OK;
 }
 

@@ -216,7 +216,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 	    STATUS_OK)
 		return err->code;
 	index_report_begin(indexer->follower.runtime_directory);
-/* This enters the sandbox, which a thread started before would escape. */
+	/* This enters the sandbox, which an earlier thread would escape. */
 	worker_ready(worker);
 	segment_writer_start(&indexer->shared.writer, loop);
 	index_catalog_init(&indexer->catalog, &indexer->shared);
