@@ -549,13 +549,13 @@ function describeDatabases(now) {
 
 /** @param {Indexes} indexes */
 function describeIndexes({count: total, first}) {
-	const rows = first.map((index) => [index.name, String(index.db),
+	const rows = first.map((index) => [index.name,
 		make("span", index.state === "ready" && index.failures === 0
 			? "state good" : "state warn",
-		index.state + (index.note ? ": " + index.note : "")),
+		index.state + (index.note ? ": " + index.note : "")), String(index.db),
 		count(index.documents), count(index.failures), bytes(index.disk_bytes),
 		duration(index.lag_ms / 1000)]);
-	return [table(["Index", "DB", "State", "Documents", "Failures", "On disk",
+	return [table(["Index", "State", "DB", "Documents", "Failures", "On disk",
 		"Lag"], rows), make("p", "note", total > first.length
 		? `kvctl index list shows all ${total}.` : "")];
 }
