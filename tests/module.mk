@@ -584,6 +584,16 @@ bench-move: deps-test ## move half of 2 M keys under load, beside Valkey's atomi
 	@$(MAKE) --no-print-directory build
 	@./tests/bench/bench_move.py $(BUILD) $(BENCH_MOVE)
 
+.PHONY: bench-search bench-vectors
+bench-search: deps-vectors ## measure indexing, queries and recall, beside their targets
+	@$(MAKE) --no-print-directory build
+	@KVSTORE_BUILD=$(BUILD) ./tests/bench/bench_search.py $(BENCH_SEARCH)
+
+bench-vectors: deps-vectors ## compare vector search with hnswlib and Redis 8.8
+	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
+	@$(MAKE) --no-print-directory build
+	@KVSTORE_BUILD=$(BUILD) ./tests/bench/bench_vectors.py $(BENCH_VECTORS)
+
 bench-puts: deps-bench ## break down the time of a cluster's puts by process
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@./tests/bench/bench_puts.py $(BUILD) $(BENCH_PUTS)

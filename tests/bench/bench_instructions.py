@@ -6,7 +6,8 @@ valgrind.
 Each figure is the difference between two runs with different numbers of
 requests, so it excludes the start. It includes all threads of the frontend, and
 for SET those of storaged. One client sends pipelines of 16 commands, so every
-run has the same batches. The baseline of a sharded row has no shards.
+run has the same batches. The baseline of a sharded row has no shards, and no
+baseline has an index.
 """
 
 import argparse
@@ -35,6 +36,7 @@ exec valgrind --quiet --tool=callgrind --vgdb=no \\
 WORKERS = {"frontend": "tcp-0", "storaged": "storaged-0"}
 KEY = "KEY"
 SET = ("SET", KEY, "v" * 100)
+CREATE_INDEX = "FT.CREATE other PREFIX 1 doc: SCHEMA color TAG".split()
 
 
 class Row(NamedTuple):
@@ -43,6 +45,7 @@ class Row(NamedTuple):
     programs: tuple[str, ...] = ("frontend",)
     flags: tuple[str, ...] = ()
     is_sharded: bool = False
+    has_index: bool = False
 
 
 ROWS = {
@@ -74,6 +77,14 @@ def run_load(address: tuple[str, int], command: tuple[str, ...],
                     raise reply
 
 
+def create_index(address: tuple[str, int]) -> None:
+    """The reply to the query shows that the indexer follows the store."""
+    with contextlib.closing(RespClient(address)) as client:
+        client.call(*CREATE_INDEX)
+        client.call("HSET", "doc:1", "color", "red")
+        assert client.call("FT.SEARCH", "other", "*")[0] == 1
+
+
 def read_total(node: Node, pid: int) -> int:
     with open("%s/callgrind.%d" % (node.folder, pid)) as file:
         return int(re.findall(r"^totals: (\d+)", file.read(), re.M)[0])
@@ -97,6 +108,8 @@ def count_instructions(programs: str, row: Row, requests: int) -> int:
         else:
             address = node.start().address("tcp")
         pids = [node.worker(WORKERS[name])["pid"] for name in row.programs]
+        if row.has_index:
+            create_index(address)
         run_load(address, row.fill, 12 * KEYS)
         run_load(address, row.command, requests)
         node.end()
@@ -118,12 +131,17 @@ def main() -> None:
                         help="the rows to measure")
     parser.add_argument("--baseline", metavar="DIRECTORY",
                         help="the programs of another build to compare with")
+    parser.add_argument("--index", action="store_true",
+                        help="define an index on other keys, and skip the "
+                        "sharded rows, which cannot have one")
     options = parser.parse_args()
     print("| command | instructions | baseline | ratio |\n|---|---|---|---|")
     for name, row in ROWS.items():
-        if not re.search(options.only, name):
+        if not re.search(options.only, name) or (
+                options.index and row.is_sharded):
             continue
-        count = measure(PROGRAMS, row, options.requests)
+        count = measure(PROGRAMS, row._replace(has_index=options.index),
+                        options.requests)
         comparison = " | "
         if options.baseline:
             baseline = measure(options.baseline, row._replace(is_sharded=False),

@@ -62,6 +62,9 @@ chart="$build python3 python3-yaml git iproute2 openssl ca-certificates"
 bench="$test openssl nginx-light wrk"
 # The job queue that bench-peers measures comes from npm.
 bullmq=$run
+# The benchmarks of search. NumPy finds the exact neighbors with OpenBLAS.
+vectors="$build python3 python3-numpy libopenblas0-serial python3-hnswlib
+    valgrind"
 # A service, and a debugger.
 manual="$run $node git iproute2 gdb systemd"
 # The benchmark of the engine alone, and the engines that it is compared with.
@@ -108,7 +111,7 @@ page="$build python3 chromium nginx-light nodejs"
 known='build run unit node test all torture ext4 moving upgrade deb packages
     bare torn images bench manual engine peers cluster clients queues fuzz fmt
     tidy lint page valkey bullmq chart image cross sysroot emulated dockerfile
-    release_0_1 search'
+    release_0_1 vectors search'
 wanted=
 add() {
 	for package; do
