@@ -147,7 +147,10 @@ index_feed_tick(struct index_feed *feed, uint64_t sequence, uint64_t now_ms)
 	if (feed->ring == NULL ||
 	    feed_writer_tick(feed->ring, now_ms, &ignored) != STATUS_OK)
 		return;
-	/* Definitions, and writes not published yet, were missed while it was off. */
+	/*
+	 * Definitions, and writes not published yet, were missed while it was
+	 * off.
+	 */
 	if (!feed->is_live) {
 		suspend_filter(feed, sequence);
 		feed_writer_add_gap(feed->ring, sequence);

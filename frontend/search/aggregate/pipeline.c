@@ -130,7 +130,9 @@ keeps_rows(const struct stage *stage)
 	return stage->kind == STAGE_SORT || stage->kind == STAGE_GROUP;
 }
 
-/* Goes backwards, to learn how many rows each stage needs, and in what order. */
+/*
+ * Goes backwards, to learn how many rows each stage needs, and in what order.
+ */
 void
 pipeline_prepare(
     struct pipeline *pipeline, struct snapshot *snapshot, bool adds_scores)

@@ -73,7 +73,10 @@ void row_load(struct row *row, struct slice identifier, struct slice name);
 /* Returns the slot of a property, which may be a field that is not loaded. */
 unsigned row_refer(struct row *row, struct slice name);
 
-/* Finds the origins, once the query is parsed. Returns true if one is the score. */
+/*
+ * Finds the origins, once the query is parsed. Returns true if one is the
+ * score.
+ */
 bool row_bind(struct row *row, bool adds_scores);
 
 /* While the rows are processed. */

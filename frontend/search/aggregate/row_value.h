@@ -51,7 +51,9 @@ bool row_value_is_true(const struct row_value *value);
 /* Encodes a value, for row_value_take() in the same process. */
 void row_value_append(struct buffer *out, struct row_value value);
 
-/* The same without a number's spelling, so that equal values give equal bytes. */
+/*
+ * The same without a number's spelling, so that equal values give equal bytes.
+ */
 void row_value_append_identity(struct buffer *out, struct row_value value);
 
 struct row_value row_value_take(struct slice *bytes);
@@ -60,7 +62,9 @@ struct row_value row_value_take(struct slice *bytes);
 void row_value_append_order(
     struct buffer *out, struct row_value value, bool is_descending);
 
-/* Appends the value in the Redis protocol, which is the same in both versions. */
+/*
+ * Appends the value in the Redis protocol, which is the same in both versions.
+ */
 void row_value_write(struct buffer *out, const struct row_value *value);
 
 #endif

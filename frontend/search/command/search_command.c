@@ -25,7 +25,9 @@ search_command_init(
 	args =
 	    arguments_of(request->words, request->word_count, &budget->error);
 	command->state = budget_new(budget, setup->type->state_bytes);
-	/* Parsing has its own time, since a query may have waited past its end. */
+	/*
+	 * Parsing has its own time, since a query may have waited past its end.
+	 */
 	budget->timeout_ms = clock_monotonic_ms(setup->clock) -
 	    setup->begun_ms + QUERY_TIMEOUT_DEFAULT_MS;
 	setup->type->parse(command, &args);

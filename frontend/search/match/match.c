@@ -30,7 +30,9 @@ find_within(const struct match *match, const struct query_node *node,
 	return found;
 }
 
-/* The conditions that read the store come last, and get the fewest documents. */
+/*
+ * The conditions that read the store come last, and get the fewest documents.
+ */
 static void
 add_intersection(const struct match *match, const struct query_node *node,
     const struct doc_set *within, struct doc_set *out)

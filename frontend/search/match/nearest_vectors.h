@@ -3,7 +3,8 @@
  *
  * A scan gives each vector a least and a greatest distance. A vector is a
  * candidate unless enough others are certainly nearer. Candidates are then read
- * from the store, the most promising first, until none can be among the nearest.
+ * from the store, the most promising first, until none can be among the
+ * nearest.
  */
 #ifndef FRONTEND_SEARCH_MATCH_NEAREST_VECTORS_H
 #define FRONTEND_SEARCH_MATCH_NEAREST_VECTORS_H

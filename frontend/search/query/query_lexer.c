@@ -87,7 +87,9 @@ lexer_accept_word(struct lexer *lexer, const char *word)
 	return true;
 }
 
-/* Returns the end of a marker and its digits at `at`; `at` if there are none. */
+/*
+ * Returns the end of a marker and its digits at `at`; `at` if there are none.
+ */
 static size_t
 skip_digits(struct slice text, size_t at, const char *marker)
 {

@@ -27,7 +27,9 @@ reply_resolve_field(const struct query *query, struct slice identifier)
 	if (!budget_spend(budget, query->definition->field_count) ||
 	    known != NULL)
 		return known;
-	/* As in Redis, a name that is neither a field nor a path has no value. */
+	/*
+	 * As in Redis, a name that is neither a field nor a path has no value.
+	 */
 	if (query->definition->is_json &&
 	    !slice_starts_with(identifier, slice_of_string("$")))
 		return NULL;

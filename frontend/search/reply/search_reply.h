@@ -52,7 +52,9 @@ void reply_add_document(struct search_reply *reply, const struct query *query,
 /* Appends the pair with which each result ends in RESP3. */
 void reply_end_result(struct buffer *bytes);
 
-/* Encloses the results that `bytes` holds. RESP2 counts their parts as items. */
+/*
+ * Encloses the results that `bytes` holds. RESP2 counts their parts as items.
+ */
 void reply_enclose(
     struct buffer *bytes, unsigned protocol, size_t item_count, uint64_t total);
 

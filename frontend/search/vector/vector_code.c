@@ -239,7 +239,9 @@ fill_tables(struct vector_probe *probe, const struct residual *residual)
 		widest = width > widest ? width : widest;
 	}
 	probe->step = 2 * widest / levels;
-	/* After an overflow the bounds are infinite, whatever the tables say. */
+	/*
+	 * After an overflow the bounds are infinite, whatever the tables say.
+	 */
 	if (!isfinite(residual->square)) {
 		memset(probe->tables, 0, 16 * groups);
 		return;

@@ -11,7 +11,9 @@
 
 /* `storaged` looks for a filter no more often. */
 #define FILTER_INTERVAL_MS 100U
-/* A clock that is set back by less is waited for, which is cheaper than a scan. */
+/*
+ * A clock that is set back by less is waited for, which is cheaper than a scan.
+ */
 #define CLOCK_STEP_MS_MAX 100U
 
 static void
@@ -96,7 +98,9 @@ apply_change(
 		    follower->catalog, change->key, err);
 	}
 	progress_report();
-	/* A `storaged` that has restarted passes all keys until a new filter. */
+	/*
+	 * A `storaged` that has restarted passes all keys until a new filter.
+	 */
 	if (!routes_note_change(&follower->catalog->routes, change->database,
 		change->key, change->sequence) &&
 	    !key_filter_passes(

@@ -3,8 +3,9 @@
  * store.
  *
  * For each key, either the segments have exactly the store's document as their
- * only live one, or the key is pending: in the ring, in `changes`, in one of the
- * `ranges`, in `additions`, or due. An index without pending keys is current.
+ * only live one, or the key is pending: in the ring, in `changes`, in one of
+ * the `ranges`, in `additions`, or due. An index without pending keys is
+ * current.
  */
 #ifndef FRONTEND_WORKERS_INDEXER_INDEX_H
 #define FRONTEND_WORKERS_INDEXER_INDEX_H

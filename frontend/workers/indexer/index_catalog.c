@@ -49,7 +49,9 @@ index_catalog_init(struct index_catalog *catalog, struct index_shared *shared)
 
 	*catalog = (struct index_catalog){.shared = shared,
 	    .hash_seed = languages_fingerprint() + SEGMENT_VERSION};
-	/* A directory that is not usable is reported when a segment is written. */
+	/*
+	 * A directory that is not usable is reported when a segment is written.
+	 */
 	(void)!directory_list(
 	    shared->writer.pool.directory, adopt_file, catalog, &ignored);
 }

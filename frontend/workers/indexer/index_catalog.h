@@ -26,7 +26,9 @@ void index_catalog_deinit(struct index_catalog *catalog);
 struct index *index_catalog_find(const struct index_catalog *catalog,
     unsigned database, struct slice name, uint64_t definition_hash);
 
-/* These read all definitions, or one key of the system database, from the view. */
+/*
+ * These read all definitions, or one key of the system database, from the view.
+ */
 enum status
 index_catalog_load(struct index_catalog *catalog, struct error *err) MUST_CHECK;
 enum status index_catalog_load_key(struct index_catalog *catalog,

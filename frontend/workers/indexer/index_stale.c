@@ -60,7 +60,9 @@ find_changed(struct segment *segment, struct stored_key *keys, size_t count,
 			    segment, keys[i + PREFETCH_DISTANCE].key);
 		if (!segment_find_live(segment, keys[i].key, &record, err))
 			continue;
-		/* The key may have been read after this write, for another one. */
+		/*
+		 * The key may have been read after this write, for another one.
+		 */
 		keys[i].is_indexed =
 		    record.version.sequence >= keys[i].sequence;
 		segment_set_live(segment, &record, keys[i].is_indexed);

@@ -29,7 +29,9 @@ find_open_segment(struct index *index)
 	return index->segments[index->segment_count - 1];
 }
 
-/* Returns false if the key is still to be added. A deleted key needs no room. */
+/*
+ * Returns false if the key is still to be added. A deleted key needs no room.
+ */
 static bool
 add_key(struct index *index, struct source *source, struct slice key)
 {
@@ -193,7 +195,9 @@ index_catch_up(struct index *index, uint64_t until_ns)
 	return state;
 }
 
-/* Moves a few documents of a current index. Returns false if none should move. */
+/*
+ * Moves a few documents of a current index. Returns false if none should move.
+ */
 static bool
 dissolve_some(struct index *index)
 {

@@ -131,7 +131,9 @@ report(struct indexer *indexer)
 	mem_free(figures);
 }
 
-/* The supervisor makes a deleted directory anew, and a new sandbox allows it. */
+/*
+ * The supervisor makes a deleted directory anew, and a new sandbox allows it.
+ */
 static void
 restart_if_directory_is_new(struct indexer *indexer)
 {

@@ -156,7 +156,9 @@ segment_writer_adopt(
 
 	segment_path(segment, path);
 	(void)!stat(path, &info);
-	/* An empty file gets a wrong size, and so fails to open like any other. */
+	/*
+	 * An empty file gets a wrong size, and so fails to open like any other.
+	 */
 	segment_use_file(segment, u64_max((uint64_t)info.st_size, 1));
 	segment->is_unverified = true;
 	writer->next_number =
@@ -194,7 +196,9 @@ segment_writer_has_lost_directory(const struct segment_writer *writer)
 {
 	struct stat now;
 
-	/* A directory that a full disk prevented is retried once it is needed. */
+	/*
+	 * A directory that a full disk prevented is retried once it is needed.
+	 */
 	if (stat(writer->pool.directory, &now) != 0)
 		return writer->directory.st_ino != 0 ||
 		    !segment_writer_has_room(writer);

@@ -22,7 +22,9 @@ struct small_index {
 	struct slice words[SMALL_INDEX_WORDS_MAX];
 };
 
-/* Takes FT.CREATE's arguments after the name. Returns false if they are wrong. */
+/*
+ * Takes FT.CREATE's arguments after the name. Returns false if they are wrong.
+ */
 bool
 small_index_init(struct small_index *index, struct slice words, char separator);
 void small_index_deinit(struct small_index *index);

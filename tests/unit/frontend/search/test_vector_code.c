@@ -1,4 +1,6 @@
-/* test_vector_code - the kernels agree, and the bounds hold for odd data too. */
+/*
+ * test_vector_code - the kernels agree, and the bounds hold for odd data too.
+ */
 #include <math.h>
 
 #include "common/base/mem.h"
