@@ -15,6 +15,7 @@
 #include "common/worker/settings.h"
 #include "frontend/core/session/session_stop.h"
 #include "frontend/core/worker/front.h"
+#include "common/os/clock.h"
 
 /* The indexer alternates between queries, so a short one passes long ones. */
 #define CONNECTIONS_MAX 8U
@@ -65,6 +66,7 @@ struct indexer_query {
 	struct connection *connection; /* while SENT */
 	struct loop_timer *timer;
 	uint64_t begun_ms;
+	uint64_t fresh_ns;
 	uint64_t timeout_ms;
 	uint64_t pause_ms;
 	uint64_t lost_incarnation; /* the indexer that died with it; or 0 */
@@ -219,6 +221,7 @@ send_query(struct connection *connection, struct indexer_query *query)
 	query->connection = connection;
 	connection->query = query;
 	query->request.waited_ms = waited_ms(query);
+	query->request.fresh_ns = query->fresh_ns;
 	search_request_encode(&payload, &query->request);
 	ipc_client_send(connection->client, IPC_SEARCH, buffer_slice(&payload));
 	buffer_deinit(&payload);
@@ -354,6 +357,7 @@ indexer_query_start(struct indexer_link *link,
 	    .state = QUERY_PAUSED,
 	    .timer = loop_timer_create(loop, on_timer, query),
 	    .begun_ms = loop_now_ms(loop) - request->waited_ms,
+	    .fresh_ns = clock_monotonic_ns(&clock_system),
 	    .pause_ms = PAUSE_MS_MIN};
 	if (copy_request(query, request, &query->result.error) == STATUS_OK)
 		queue_query(query);

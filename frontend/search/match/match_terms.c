@@ -100,7 +100,8 @@ scan_terms(struct field_match *state)
 
 	buffer_clear(&state->copy, SIZE_MAX);
 	if (state->term->kind == TERM_PATTERN)
-		term_pattern_append_prefix(&state->copy, state->term->text);
+		(void)term_pattern_append_prefix(
+		    &state->copy, state->term->text);
 	first.suffix = buffer_slice(&state->copy);
 	(void)budget_spend(
 	    state->budget, BUDGET_LOOKUP_STEPS + segment->entries.count);

@@ -56,8 +56,8 @@ top_list_offer(struct top_list *list, void *item)
 		}
 		return true;
 	}
-	/* Sorting takes as much memory again. */
-	if (!budget_charge(list->budget, 2 * list->item_bytes))
+	/* Sorting takes up to two pointers for each item. */
+	if (!budget_charge(list->budget, list->item_bytes + 2 * sizeof(void *)))
 		return true;
 	list->items = array_reserve(list->items, list->count, &list->capacity,
 	    CAPACITY_MIN, list->item_bytes);

@@ -22,6 +22,14 @@ create_term(
 		    TERM_PATTERN_BYTES_MAX);
 	term->kind = kind;
 	term->text = budget_copy(budget, text);
+	buffer_clear(&lexer->folded, SIZE_MAX);
+	if (kind == TERM_PATTERN &&
+	    term_pattern_append_prefix(&lexer->folded, term->text).size >
+		TERM_PATTERN_TAIL_BYTES_MAX)
+		budget_fail(budget,
+		    "ERR a pattern has at most %u bytes from its first "
+		    "wildcard on",
+		    TERM_PATTERN_TAIL_BYTES_MAX);
 	return term;
 }
 

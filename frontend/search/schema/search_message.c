@@ -14,6 +14,7 @@ search_request_encode(struct buffer *out, const struct search_request *request)
 	varint_sized_append(out, request->index);
 	u64_append(out, request->definition_hash);
 	varint_append(out, request->waited_ms);
+	varint_append(out, request->fresh_ns);
 	varint_append(out, request->request_timeout_ms);
 	search_words_append(out, request->words, request->word_count);
 }
@@ -35,6 +36,7 @@ search_request_decode(
 	    varint_sized_take(&bytes, &out->index) &&
 	    u64_take(&bytes, &out->definition_hash) &&
 	    varint_take(&bytes, &out->waited_ms) &&
+	    varint_take(&bytes, &out->fresh_ns) &&
 	    varint_take(&bytes, &out->request_timeout_ms) &&
 	    search_words_take(&bytes, memory, &out->words, &out->word_count) &&
 	    bytes.size == 0;

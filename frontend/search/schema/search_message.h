@@ -49,6 +49,7 @@ struct search_request {
 	struct slice index; /* its name, not an alias */
 	uint64_t definition_hash; /* hash64() of the stored definition */
 	uint64_t waited_ms; /* since the command began */
+	uint64_t fresh_ns; /* a view from after this monotonic time will do */
 	uint64_t request_timeout_ms; /* for TIMEOUT 0 */
 	const struct slice *words;
 	size_t word_count;

@@ -51,15 +51,17 @@ term_pattern_append_literal(struct buffer *pattern, struct slice text)
 	}
 }
 
-void
+struct slice
 term_pattern_append_prefix(struct buffer *out, struct slice pattern)
 {
-	for (size_t i = 0; i < pattern.size && pattern.data[i] != '*' &&
-	     pattern.data[i] != '?';
-	     i++) {
-		i += pattern.data[i] == '\\' && i + 1 < pattern.size;
-		buffer_append_byte(out, pattern.data[i]);
+	while (pattern.size > 0 && pattern.data[0] != '*' &&
+	    pattern.data[0] != '?') {
+		size_t at = pattern.data[0] == '\\' && pattern.size > 1;
+
+		buffer_append_byte(out, pattern.data[at]);
+		pattern = text_behind(pattern, at + 1);
 	}
+	return pattern;
 }
 
 /* The recursion is at most TERM_EDITS_MAX deep. */

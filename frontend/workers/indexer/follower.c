@@ -179,6 +179,7 @@ run_round(struct follower *follower, struct error *err)
 {
 	struct view_reader *view = follower->catalog->shared->view;
 
+	follower->catalog->shared->view_ns = clock_monotonic_ns(&clock_system);
 	if (view_reader_refresh(view, err) != STATUS_OK)
 		return err->code;
 	if (follower->catalog->start_sequence == 0)

@@ -6,6 +6,7 @@
 #include "common/codec/append.h"
 #include "common/os/clock.h"
 #include "frontend/search/query/query.h"
+#include "common/lsm/view/view_reader.h"
 
 /* With more deleted ranges than this, one scan of everything is cheaper. */
 #define EXTRA_RANGES_MAX 256U
@@ -59,6 +60,7 @@ index_define(struct index *index, unsigned database, struct slice name,
 static void
 forget_pending(struct index *index)
 {
+	index_end_target(index);
 	index->shared->change_bytes -= buffer_size(&index->changes);
 	buffer_deinit(&index->changes);
 	buffer_deinit(&index->additions);
@@ -164,6 +166,7 @@ push_range(struct index *index, const struct key_range *range)
 {
 	struct pending_range pending = {0};
 
+	index_end_target(index);
 	if (index->range_count == 0) {
 		index->compared_count = 0;
 		index->progress = 0;
@@ -202,14 +205,42 @@ index_finish_range(struct index *index)
 	buffer_deinit(&range->end);
 }
 
-struct store_source *
-index_source(const struct index *index)
+void
+index_set_target(struct index *index)
 {
-	struct store_source *source = &index->shared->source;
+	index->target = mem_new(sizeof(*index->target));
+	store_source_init(
+	    &index->target->source, view_reader_pin(index->shared->view));
+	index->target->change_bytes = buffer_size(&index->changes);
+	index->target->view_ns = index->shared->view_ns;
+}
 
+void
+index_end_target(struct index *index)
+{
+	if (index->target == NULL)
+		return;
+	view_reader_close(index->target->source.reader.view);
+	store_source_deinit(&index->target->source);
+	mem_free(index->target);
+	index->target = NULL;
+	index->target_ended_ms = clock_monotonic_ms(&clock_system);
+}
+
+struct store_source *
+index_aim(const struct index *index, struct store_source *source)
+{
 	source->database = index->database;
 	source->source.is_json = index->definition.is_json;
 	return source;
+}
+
+struct store_source *
+index_source(const struct index *index)
+{
+	return index_aim(index,
+	    index->target != NULL ? &index->target->source
+				  : &index->shared->source);
 }
 
 struct index_figures

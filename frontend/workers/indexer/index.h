@@ -18,6 +18,7 @@
 /* What all indexes share. */
 struct index_shared {
 	struct view_reader *view;
+	uint64_t view_ns; /* monotonic, from just before its refresh */
 	struct store_source source; /* on that view */
 	struct segment_writer writer;
 	struct languages *languages;
@@ -32,6 +33,18 @@ struct index_shared {
 struct pending_range {
 	struct buffer start;
 	struct buffer end; /* empty: none */
+};
+
+/*
+ * A few hot documents can change again before a slice has indexed them, so that
+ * their index is never current. It then works towards a fixed view, and stays
+ * there until the queries that began before that view have come back.
+ */
+struct index_target {
+	struct store_source source; /* on a pinned view */
+	size_t change_bytes; /* at the front of `changes`: those in the view */
+	uint64_t view_ns;
+	uint64_t reached_ms; /* 0: not yet */
 };
 
 struct index {
@@ -56,12 +69,14 @@ struct index {
 	struct pending_range *ranges; /* the last is next */
 	size_t range_count;
 	struct buffer additions; /* distinct keys without a live document */
+	struct index_target *target; /* NULL: the shared view */
+	uint64_t target_ended_ms;
 	uint64_t compared_count; /* of keys, since there are ranges */
 	double progress;
 	uint64_t behind_since_ms; /* 0: it was current when it last worked */
 	struct error failure; /* why it could not advance */
 	bool is_paused; /* after that failure, until the next tick */
-	uint64_t last_turn; /* in which a query has made it work */
+	uint64_t slow_turn; /* the last in which a slice was too short */
 	bool is_busy;
 	TAILQ_ENTRY(index) busy_link;
 };
@@ -91,8 +106,27 @@ void index_note_all(struct index *index);
 
 void index_finish_range(struct index *index);
 
-/* Points the shared source at the index's documents, and returns it. */
+/* Makes the shared view the target. The index must have no ranges. */
+void index_set_target(struct index *index);
+void index_end_target(struct index *index);
+
+/* Points a source at the index's documents, and returns it. */
+struct store_source *
+index_aim(const struct index *index, struct store_source *source);
+
+/* Returns the source of the view that the index works towards. */
 struct store_source *index_source(const struct index *index);
+
+/* Returns the changes that are in that view. */
+static inline struct slice
+index_changes(const struct index *index)
+{
+	struct slice changes = buffer_slice(&index->changes);
+
+	if (index->target != NULL)
+		changes.size = index->target->change_bytes;
+	return changes;
+}
 
 struct index_figures index_get_figures(const struct index *index);
 

@@ -72,10 +72,10 @@ find_changed(struct segment *segment, struct stored_key *keys, size_t count,
 void
 index_take_changes(struct index *index, struct error *err)
 {
-	struct slice rest = buffer_slice(&index->changes);
+	struct slice rest = index_changes(index);
 	struct stored_key keys[KEY_PAGE_COUNT_MAX];
 	size_t count = read_changes(&rest, keys);
-	size_t taken = buffer_size(&index->changes) - rest.size;
+	size_t taken = index_changes(index).size - rest.size;
 
 	for (size_t i = 0; i < index->segment_count; i++) {
 		find_changed(index->segments[i], keys, count, err);
@@ -86,7 +86,9 @@ index_take_changes(struct index *index, struct error *err)
 	list_additions(index, keys, count);
 	index->shared->change_bytes -= taken;
 	buffer_consume(&index->changes, taken);
-	if (rest.size == 0)
+	if (index->target != NULL)
+		index->target->change_bytes -= taken;
+	if (buffer_size(&index->changes) == 0)
 		buffer_deinit(&index->changes);
 }
 

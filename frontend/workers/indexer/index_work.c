@@ -13,6 +13,8 @@
 /* A scan yields to this many bytes of changes, so that they do not overflow. */
 #define URGENT_CHANGE_BYTES (16U << 10)
 #define PREFETCH_KEYS 8U
+/* Longer than the pause of a frontend between two attempts of a query. */
+#define TARGET_STAY_MS 70U
 
 static struct segment *
 find_open_segment(struct index *index)
@@ -102,7 +104,7 @@ check_segment(struct index *index, size_t position)
 static bool
 take_pending(struct index *index)
 {
-	uint64_t now_ms = view_reader_now_ms(index->shared->view);
+	uint64_t now_ms = view_reader_now_ms(index_source(index)->reader.view);
 	struct segment *due = NULL;
 
 	for (size_t i = 0; i < index->segment_count; i++) {
@@ -114,7 +116,7 @@ take_pending(struct index *index)
 	if (index->range_count > 0 &&
 	    buffer_size(&index->changes) < URGENT_CHANGE_BYTES)
 		index_reconcile_page(index, &index->failure);
-	else if (buffer_size(&index->changes) > 0)
+	else if (index_changes(index).size > 0)
 		index_take_changes(index, &index->failure);
 	else if (due != NULL)
 		index_take_due(index, due, now_ms, &index->failure);
@@ -156,6 +158,21 @@ recover(struct index *index)
 }
 
 static enum index_state
+stay_at_target(struct index *index)
+{
+	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	struct index_target *target = index->target;
+
+	if (target->reached_ms == 0)
+		target->reached_ms = now_ms;
+	index->behind_since_ms = target->view_ns / 1000000;
+	if (now_ms < target->reached_ms + TARGET_STAY_MS)
+		return INDEX_AT_TARGET;
+	index_end_target(index);
+	return INDEX_BEHIND;
+}
+
+static enum index_state
 step(struct index *index)
 {
 	enum index_state state = INDEX_BEHIND;
@@ -168,9 +185,14 @@ step(struct index *index)
 	else if (take_pending(index))
 		recover(index);
 	else
-		state = INDEX_CURRENT;
+		state = index->target != NULL ? stay_at_target(index)
+					      : INDEX_CURRENT;
 	index->is_paused = index->failure.code != STATUS_OK;
-	return index->is_paused ? INDEX_FAILED : state;
+	if (!index->is_paused)
+		return state;
+	/* A pinned view keeps deleted tables on a disk that may be short. */
+	index_end_target(index);
+	return INDEX_FAILED;
 }
 
 static bool
@@ -231,7 +253,7 @@ indexes_work(struct index_shared *shared, uint64_t until_ns)
 
 		index_set_busy(
 		    index, state != INDEX_CURRENT || dissolve_some(index));
-		if (state == INDEX_WAITING || state == INDEX_FAILED)
+		if (state != INDEX_CURRENT && state != INDEX_BEHIND)
 			first_waiting =
 			    first_waiting != NULL ? first_waiting : index;
 		else if (index->is_busy)

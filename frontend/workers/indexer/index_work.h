@@ -11,6 +11,7 @@
 
 enum index_state {
 	INDEX_CURRENT,
+	INDEX_AT_TARGET, /* current as of its `target` */
 	INDEX_BEHIND, /* the time was too short */
 	INDEX_WAITING, /* for a segment to be written */
 	INDEX_FAILED, /* see its `failure` */

@@ -33,7 +33,8 @@ can_index(struct index *index, struct slice key, struct error *err)
 {
 	struct segment *trial = segment_create(
 	    &index->shared->writer.pool, &(struct segment_identity){0});
-	struct source *source = &index_source(index)->source;
+	struct source *source =
+	    &index_aim(index, &index->shared->source)->source;
 	bool is_indexed;
 
 	if (source->open(source, key, err))
@@ -91,8 +92,8 @@ step(struct search_command *command)
 	range = index->spans[span];
 	if (slice_compare(listing->cursor, range.start) > 0)
 		range.start = listing->cursor;
-	store_source_list(
-	    index_source(index), &range, &page, &command->budget.error);
+	store_source_list(index_aim(index, &index->shared->source), &range,
+	    &page, &command->budget.error);
 	write_page(command, &page,
 	    buffer_size(&page.resume) == 0 && span + 1 < index->span_count
 		? index->spans[span + 1].start

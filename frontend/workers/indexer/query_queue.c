@@ -14,6 +14,8 @@
 #define SLICE_NS 2000000U
 /* Most waits are for the last few writes, and end within this time. */
 #define HOLD_MS 20U
+/* An index that stays at a target falls behind, so it first tries without. */
+#define TARGET_AFTER_MS 100U
 #define INFO_WAIT_MS_MAX 3000U
 
 enum query_phase {
@@ -181,9 +183,9 @@ take_snapshot(struct queued_query *query)
 {
 	const struct index *index = query->index;
 
-	store_source_init(&query->source, view_reader_pin(index->shared->view));
-	query->source.database = index->database;
-	query->source.source.is_json = index->definition.is_json;
+	store_source_init(
+	    &query->source, view_reader_pin(index_source(index)->reader.view));
+	(void)index_aim(index, &query->source);
 	snapshot_take(
 	    &query->command.snapshot, index->segments, index->segment_count);
 }
@@ -228,14 +230,28 @@ keep_waiting(struct queued_query *query)
 
 /* However many queries wait for an index, it gets one slice in a turn. */
 static enum index_state
-catch_up(struct query_queue *queue, struct index *index)
+catch_up(const struct queued_query *query)
 {
-	if (index->last_turn == queue->turn && index->behind_since_ms != 0 &&
-	    !index->is_paused)
+	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	struct index *index = query->index;
+	enum index_state state;
+
+	if (index->slow_turn == query->queue->turn)
 		return INDEX_BEHIND;
-	index->last_turn = queue->turn;
-	return index_catch_up(
-	    index, clock_monotonic_ns(&clock_system) + SLICE_NS);
+	state =
+	    index_catch_up(index, clock_monotonic_ns(&clock_system) + SLICE_NS);
+	if (state == INDEX_AT_TARGET)
+		return query->request.fresh_ns < index->target->view_ns
+		    ? INDEX_CURRENT
+		    : INDEX_WAITING;
+	if (state != INDEX_BEHIND)
+		return state;
+	index->slow_turn = query->queue->turn;
+	if (index->target == NULL && index->range_count == 0 &&
+	    waited_ms(query) >= TARGET_AFTER_MS &&
+	    now_ms >= index->target_ended_ms + TARGET_AFTER_MS)
+		index_set_target(index);
+	return state;
 }
 
 /*
@@ -259,7 +275,7 @@ start_info(struct queued_query *query)
 static void
 start_when_current(struct queued_query *query)
 {
-	enum index_state state = catch_up(query->queue, query->index);
+	enum index_state state = catch_up(query);
 
 	if (query->request.verb == SEARCH_INFO &&
 	    (state == INDEX_BEHIND || state == INDEX_WAITING)) {
