@@ -49,6 +49,18 @@ cursors_expire(struct cursors *cursors, uint64_t now_ms)
 }
 
 void
+cursors_remove_index(struct cursors *cursors, uint64_t index_hash)
+{
+	for (size_t i = cursors->table.count; i-- > 0;) {
+		struct cursor *cursor = cursors->table.all[i];
+
+		if (slice_starts_with(cursor->named.name,
+			slice_of(&index_hash, sizeof(index_hash))))
+			remove_cursor(cursors, cursor);
+	}
+}
+
+void
 cursors_write_rows(struct search_reply *reply, struct slice *rows,
     uint64_t count, uint64_t total)
 {

@@ -29,6 +29,9 @@ struct cursor_options {
 /* Deletes the cursors that are idle for too long; all at UINT64_MAX. */
 void cursors_expire(struct cursors *cursors, uint64_t now_ms);
 
+/* Deletes the cursors of an index that was dropped or altered. */
+void cursors_remove_index(struct cursors *cursors, uint64_t index_hash);
+
 /* Consumes up to `count` rows, and makes the reply from them. */
 void cursors_write_rows(struct search_reply *reply, struct slice *rows,
     uint64_t count, uint64_t total);

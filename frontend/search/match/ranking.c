@@ -8,6 +8,8 @@
 #include "frontend/search/text/words.h"
 
 #define RANK_MISSING UINT64_MAX
+/* Fewer documents are read from their column sooner than a range is scanned. */
+#define NARROWED_DOCUMENTS_MIN 256U
 #define TEXT_OVERHEAD_BYTES 24U
 
 static int
@@ -155,12 +157,39 @@ ranking_offer(struct ranking *ranking, struct doc_ref ref, float score)
 	}
 }
 
+/* Leaves out the documents whose numbers all come after the last hit's. */
+static uint32_t
+list_contenders(struct ranking *ranking, uint32_t part,
+    const struct doc_set *docs, uint16_t *out)
+{
+	const struct hit *last = top_list_last(&ranking->hits);
+	const struct index_field *field = ranking->order.field;
+	struct snapshot *snapshot = ranking->snapshot;
+	uint32_t count = doc_set_list(docs, out);
+	struct doc_set *narrowed;
+
+	if (count < NARROWED_DOCUMENTS_MIN || last == NULL ||
+	    last->rank == RANK_MISSING || field == NULL ||
+	    field->type != FIELD_NUMERIC || (field->flags & FIELD_NOINDEX) != 0)
+		return count;
+	narrowed = doc_set_create_like(docs);
+	(void)segment_match_numbers(snapshot->parts[part].segment,
+	    field->number,
+	    ranking->order.is_descending
+		? (struct order_range){~last->rank, UINT64_MAX}
+		: (struct order_range){0, last->rank},
+	    docs, narrowed, &snapshot->budget->error);
+	count = doc_set_list(narrowed, out);
+	doc_set_release(narrowed);
+	return count;
+}
+
 void
 ranking_offer_all(struct ranking *ranking, uint32_t part,
     const struct doc_set *docs, const float *scores)
 {
 	uint16_t *list = ranking->snapshot->scratch->docs;
-	uint32_t count = doc_set_list(docs, list);
+	uint32_t count = list_contenders(ranking, part, docs, list);
 	/* Times and IDs grow with the documents' numbers. */
 	bool is_reversed = ranking->order.is_descending;
 	float score_min = 0;

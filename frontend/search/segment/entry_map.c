@@ -8,10 +8,19 @@
 
 #define SLOTS_MIN 16U
 #define INLINE_BYTES_MAX 32U
-#define ARENA_ALIGN 16U
+#define ENTRY_ALIGN 16U
+#define CHUNK_BYTES_MIN 256U
+#define CHUNK_BYTES_MAX 16384U
 #define MALLOC_OVERHEAD_BYTES 16U
 /* For `entries`, and for sorting and indexing when the file is written. */
-#define ENTRY_OVERHEAD_BYTES 48U
+#define ENTRY_OVERHEAD_BYTES 32U
+
+/* Unlike an arena's, these start small, since most indexes may be tiny. */
+struct map_chunk {
+	struct map_chunk *older;
+	size_t free_bytes; /* at the start of `bytes` */
+	uint8_t bytes[];
+};
 
 struct map_slot {
 	uint32_t hash;
@@ -32,7 +41,12 @@ entry_map_deinit(struct entry_map *map)
 			mem_free(map->entries[i]->data);
 	mem_free(map->entries);
 	mem_free(map->slots);
-	arena_deinit(&map->memory);
+	while (map->chunk != NULL) {
+		struct map_chunk *older = map->chunk->older;
+
+		mem_free(map->chunk);
+		map->chunk = older;
+	}
 	*map = (struct entry_map){0};
 }
 
@@ -97,6 +111,25 @@ grow_slots(struct entry_map *map)
 	map->slot_count = count;
 }
 
+static void *
+allocate(struct entry_map *map, size_t bytes)
+{
+	if (map->chunk == NULL || map->chunk->free_bytes < bytes) {
+		size_t size = u64_max(bytes,
+		    u64_min(CHUNK_BYTES_MAX,
+			CHUNK_BYTES_MIN + map->count * ENTRY_ALIGN));
+		struct map_chunk *chunk =
+		    mem_resize(NULL, sizeof(*chunk) + size);
+
+		chunk->older = map->chunk;
+		chunk->free_bytes = size;
+		map->chunk = chunk;
+		map->bytes += sizeof(*chunk) + size + MALLOC_OVERHEAD_BYTES;
+	}
+	map->chunk->free_bytes -= bytes;
+	return map->chunk->bytes + map->chunk->free_bytes;
+}
+
 static void
 add_entry(struct entry_map *map, const struct entry_name *name, size_t size)
 {
@@ -106,15 +139,15 @@ add_entry(struct entry_map *map, const struct entry_name *name, size_t size)
 	struct map_entry *entry;
 
 	CHECK(name->suffix.size <= ENTRY_SUFFIX_BYTES_MAX);
-	bytes += -bytes % ARENA_ALIGN;
-	entry = arena_new(&map->memory, bytes);
+	bytes += -bytes % ENTRY_ALIGN;
+	entry = allocate(map, bytes);
 	entry->name_size = (uint16_t)entry_name_encode(name, entry->name).size;
 	entry->data = entry->name + entry->name_size;
 	entry->size = 0;
 	entry->capacity = (uint32_t)(bytes - head);
 	map->entries = array_grow(map->entries, map->count, sizeof(void *));
 	map->entries[map->count++] = entry;
-	map->bytes += bytes + ENTRY_OVERHEAD_BYTES;
+	map->bytes += ENTRY_OVERHEAD_BYTES;
 }
 
 static void

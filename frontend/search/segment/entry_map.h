@@ -8,7 +8,6 @@
 #ifndef FRONTEND_SEARCH_SEGMENT_ENTRY_MAP_H
 #define FRONTEND_SEARCH_SEGMENT_ENTRY_MAP_H
 
-#include "common/base/arena.h"
 #include "frontend/search/segment/segment_format.h"
 
 struct map_entry {
@@ -27,7 +26,7 @@ struct entry_map {
 	size_t list_bytes_max;
 	struct map_slot *slots;
 	size_t slot_count;
-	struct arena memory;
+	struct map_chunk *chunk; /* the newest */
 };
 
 void entry_map_deinit(struct entry_map *map);

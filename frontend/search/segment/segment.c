@@ -12,8 +12,6 @@
 
 #define NAME_FORMAT "%016" PRIx64 "-%016" PRIx64 ".segment"
 #define NAME_BYTES 48
-/* The arenas of a segment in memory have about this much unused. */
-#define SLACK_BYTES (24U << 10)
 
 void
 segment_pool_init(struct segment_pool *pool, const char *directory)
@@ -121,7 +119,7 @@ void
 segment_count_memory(struct segment *segment)
 {
 	segment->pool->memory_bytes -= segment->memory_bytes;
-	segment->memory_bytes = SLACK_BYTES + segment->entries.bytes +
+	segment->memory_bytes = sizeof(*segment) + segment->entries.bytes +
 	    segment->records.bytes + segment->scratch.bytes;
 	segment->pool->memory_bytes += segment->memory_bytes;
 }

@@ -22,6 +22,7 @@ struct index_shared {
 	struct store_source source; /* on that view */
 	struct segment_writer writer;
 	struct languages *languages;
+	struct cursors *cursors; /* borrowed */
 	uint8_t lineage[SEGMENT_LINEAGE_BYTES];
 	TAILQ_HEAD(, index) busy; /* the indexes that may have work */
 	size_t change_bytes;

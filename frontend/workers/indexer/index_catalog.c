@@ -4,6 +4,7 @@
 #include "common/log/log.h"
 #include "common/os/progress.h"
 #include "frontend/search/schema/catalog_key.h"
+#include "frontend/search/command/cursors.h"
 
 #define UNDEFINED_TICKS_MAX 60U
 #define PAGE_ENTRIES 256U
@@ -94,19 +95,20 @@ static void
 undefine(struct index_catalog *catalog, struct index_name *name)
 {
 	routes_remove(&catalog->routes, name->index);
+	cursors_remove_index(catalog->shared->cursors, name->index->hash);
 	index_undefine(name->index);
 	name_table_remove(&catalog->names, &name->named);
 }
 
 static void
 define(struct index_catalog *catalog, const struct catalog_key *key,
-    const struct tcp_entry *entry, uint64_t hash)
+    struct slice stored, uint64_t hash, bool is_new)
 {
 	struct index *index = find_or_add(catalog, hash);
 	struct index_name *name;
 	struct error err;
 
-	if (index_define(index, key->database, key->name, entry->value, &err) !=
+	if (index_define(index, key->database, key->name, stored, &err) !=
 	    STATUS_OK) {
 		log_event(LOG_WARN, "index_not_readable",
 		    "database=%u status=%s", key->database,
@@ -115,7 +117,7 @@ define(struct index_catalog *catalog, const struct catalog_key *key,
 	}
 	name = name_table_add(
 	    &catalog->names, key->database, key->name, sizeof(*name));
-	index->is_new = entry->sequence >= catalog->start_sequence;
+	index->is_new = is_new && index->segment_count == 0;
 	name->index = index;
 	name->load_count = catalog->load_count;
 	routes_add(&catalog->routes, index);
@@ -129,6 +131,7 @@ apply_entry(void *context, const struct tcp_entry *entry)
 	struct index_name *name;
 	struct catalog_key key;
 	uint64_t hash;
+	bool is_new;
 
 	if (!catalog_key_decode(entry->key, &key) || key.kind != CATALOG_INDEX)
 		return;
@@ -140,10 +143,11 @@ apply_entry(void *context, const struct tcp_entry *entry)
 		name->load_count = catalog->load_count;
 		return;
 	}
+	is_new = name == NULL && entry->sequence >= catalog->start_sequence;
 	if (name != NULL)
 		undefine(catalog, name);
 	if (entry->value.size > 0)
-		define(catalog, &key, entry, hash);
+		define(catalog, &key, entry->value, hash, is_new);
 }
 
 enum status

@@ -208,6 +208,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 	indexer->follower.runtime_directory =
 	    settings_string(settings, "runtime_dir");
 	query_queue_init(&indexer->queue, &indexer->follower);
+	indexer->shared.cursors = &indexer->queue.cursors;
 	indexer->damage =
 	    damage_reporter_create(loop, settings_string(settings, "sink"));
 	indexer->turn_timer = loop_timer_create(loop, run_turn, indexer);

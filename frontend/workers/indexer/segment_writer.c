@@ -225,6 +225,18 @@ seal(struct segment_writer *writer, struct segment *segment)
 		write_next(writer);
 }
 
+/* Indexing should have room to go on while the oldest segment is written. */
+static bool
+is_crowded(const struct segment_writer *writer)
+{
+	const struct segment *oldest = TAILQ_FIRST(&writer->open);
+
+	return oldest != NULL &&
+	    writer->pool.memory_bytes - writer->sealed_bytes +
+		u64_max(oldest->memory_bytes, writer->bytes_max / 8) >
+	    writer->bytes_max;
+}
+
 void
 segment_writer_note_added(
     struct segment_writer *writer, struct segment *segment)
@@ -234,10 +246,7 @@ segment_writer_note_added(
 	    segment->memory_bytes >= writer->segment_bytes_max ||
 	    segment_has_long_list(segment))
 		seal(writer, segment);
-	while (writer->pool.memory_bytes - writer->sealed_bytes >
-		writer->bytes_max / 2 &&
-	    TAILQ_FIRST(&writer->open) !=
-		TAILQ_LAST(&writer->open, segment_queue))
+	while (is_crowded(writer))
 		seal(writer, TAILQ_FIRST(&writer->open));
 }
 

@@ -1,7 +1,7 @@
 /*
  * segment_writer - bounds the segments in memory, by writing them to files.
  *
- * Half of the budget is for open segments, and half for those being written.
+ * The budget covers the open segments, and those that are being written.
  * The oldest open segment is sealed first. If it were the largest, thousands of
  * idle indexes could keep the memory, and a busy index would write tiny files.
  *
