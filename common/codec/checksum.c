@@ -3,7 +3,10 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "common/codec/checksum_wide.h"
+
 #define SHORT_BYTES_MAX 16
+#define NARROW_BYTES_MAX 512
 
 /* Not inlined, so that hash64() saves no registers for a short key. */
 static __attribute__((noinline)) uint64_t
@@ -11,6 +14,10 @@ hash_long(struct slice bytes)
 {
 	if (bytes.size <= SHORT_BYTES_MAX)
 		__builtin_unreachable();
+#if defined(__x86_64__)
+	if (bytes.size > NARROW_BYTES_MAX && __builtin_cpu_supports("avx2"))
+		return hash64_wide(bytes);
+#endif
 	return XXH3_64bits(bytes.data, bytes.size);
 }
 
