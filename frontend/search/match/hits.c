@@ -88,12 +88,11 @@ match_part(struct hits *hits, const struct match *match)
 {
 	const float *scores =
 	    hits->has_scores ? hits->snapshot->scratch->scores : NULL;
-	struct doc_set *found = match_find(match);
+	struct doc_set *found =
+	    hits->has_scores ? match_score(match) : match_find(match);
 	uint32_t count = doc_set_count(found);
 
 	hits->total += count;
-	if (count > 0 && hits->has_scores)
-		match_score(match, found);
 	if (hits->query->nearest != NULL)
 		nearest_vectors_scan(
 		    &hits->nearest, match->part, found, scores);

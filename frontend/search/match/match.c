@@ -9,6 +9,7 @@
 
 #define BM25_K1 1.2F
 #define BM25_B 0.75F
+#define COMMON_WORD_DIVISOR 1024U
 
 static void
 add_matches(const struct match *match, const struct query_node *node,
@@ -156,8 +157,10 @@ add_matches(const struct match *match, const struct query_node *node,
 	case NODE_PHRASE:
 	case NODE_TAGS:
 	case NODE_MISSING:
-		match_terms(&(struct term_match){match->query, segment, within,
-				out, NULL},
+		match_terms(&(struct term_match){.query = match->query,
+				.segment = segment,
+				.within = within,
+				.found = out},
 		    node);
 		break;
 	case NODE_KEYS:
@@ -219,23 +222,22 @@ find_rarity(const struct match *match, const struct query_node *node)
 	    : (BM25_K1 + 1) * log(1 + (all - some + 0.5) / (some + 0.5));
 }
 
-static void
+/* Returns the documents that have the word. */
+static struct doc_set *
 score_word(const struct match *match, const struct query_node *node,
     const struct doc_set *within, double weight)
 {
 	struct snapshot *snapshot = match->snapshot;
 	struct match_scratch *scratch = snapshot->scratch;
 	struct term_match terms = {match->query, segment_of(match), within,
-	    doc_set_create_like(within), scratch->counts};
+	    doc_set_create_like(within), scratch->counts, scratch->docs, 0};
 	bool is_tfidf = match->query->scorer == SCORER_TFIDF;
 	float factor = (float)(weight * find_rarity(match, node));
 	float per_word = BM25_K1 * BM25_B * (float)snapshot->document_count /
 	    (float)snapshot->word_count;
-	uint32_t count;
 
 	match_terms(&terms, node);
-	count = doc_set_list(terms.found, scratch->docs);
-	for (uint32_t i = 0; i < count; i++) {
+	for (size_t i = 0; i < terms.doc_count; i++) {
 		uint32_t doc = scratch->docs[i];
 		float length = scratch->lengths[doc];
 		float times = scratch->counts[doc];
@@ -246,7 +248,7 @@ score_word(const struct match *match, const struct query_node *node,
 			      : times + BM25_K1 * (1 - BM25_B) +
 				per_word * length);
 	}
-	doc_set_release(terms.found);
+	return terms.found;
 }
 
 /* Unless `is_matched`, the node may not hold for all documents of the set. */
@@ -261,7 +263,7 @@ score_node(const struct match *match, const struct query_node *node,
 		return;
 	weight *= node->weight;
 	if (node->children == NULL && node->frequency > 0)
-		score_word(match, node, within, weight);
+		doc_set_release(score_word(match, node, within, weight));
 	if (node->kind == NODE_AND && !is_matched)
 		within = narrowed = find_within(match, node, within);
 	for (const struct query_node *child = node->children; child != NULL;
@@ -271,13 +273,66 @@ score_node(const struct match *match, const struct query_node *node,
 	doc_set_release(narrowed);
 }
 
-void
-match_score(const struct match *match, const struct doc_set *found)
+static void
+clear_scores(const struct match *match, const struct doc_set *docs)
 {
 	struct match_scratch *scratch = match->snapshot->scratch;
 
-	memset(scratch->scores, 0, sizeof(float) * 64 * found->word_count);
-	column_read_lengths(segment_of(match), found, scratch->lengths,
+	memset(scratch->scores, 0, sizeof(float) * 64 * docs->word_count);
+	column_read_lengths(segment_of(match), docs, scratch->lengths,
 	    &match->query->budget->error);
-	score_node(match, match->query->root, found, true, 1);
+}
+
+/* Scoring such a union finds its documents, and needs most lengths anyway. */
+static bool
+is_union_of_common_words(
+    const struct match *match, const struct query_node *node)
+{
+	uint64_t frequency = 0;
+
+	if (node->kind != NODE_OR)
+		return false;
+	for (node = node->children; node != NULL; node = node->next) {
+		if (node->kind != NODE_WORD)
+			return false;
+		frequency += node->frequency;
+	}
+	return frequency >
+	    match->snapshot->document_count / COMMON_WORD_DIVISOR;
+}
+
+static struct doc_set *
+score_union(const struct match *match, const struct query_node *root)
+{
+	const struct doc_set *live = match->snapshot->parts[match->part].live;
+	struct doc_set *all = doc_set_create_like(live);
+
+	clear_scores(match, live);
+	for (const struct query_node *word = root->children; word != NULL &&
+	     budget_spend(match->query->budget, live->word_count);
+	     word = word->next) {
+		struct doc_set *found =
+		    score_word(match, word, live, root->weight * word->weight);
+
+		doc_set_unite(all, found);
+		doc_set_release(found);
+	}
+	return all;
+}
+
+struct doc_set *
+match_score(const struct match *match)
+{
+	const struct query_node *root = match->query->root;
+	struct doc_set *found;
+	uint32_t first = 0;
+
+	if (is_union_of_common_words(match, root))
+		return score_union(match, root);
+	found = match_find(match);
+	if (doc_set_find(found, &first)) {
+		clear_scores(match, found);
+		score_node(match, root, found, true, 1);
+	}
+	return found;
 }

@@ -21,7 +21,7 @@ void match_count_words(const struct match *match);
 /* Returns the matching documents, for the caller to release. */
 struct doc_set *match_find(const struct match *match);
 
-/* Sets the scores of those documents in the snapshot's scratch memory. */
-void match_score(const struct match *match, const struct doc_set *found);
+/* The same, and sets their scores in the snapshot's scratch memory. */
+struct doc_set *match_score(const struct match *match);
 
 #endif

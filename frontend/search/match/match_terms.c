@@ -8,29 +8,51 @@
 #define FUZZY_STEPS 16U
 
 struct field_match {
-	const struct term_match *match;
+	struct term_match *match;
 	struct query_budget *budget;
 	const struct index_field *field;
 	const struct query_term *term;
 	struct buffer copy;
 };
 
+/* No branch depends on a document, since those would be mispredicted. */
+static void
+count_occurrences(struct term_match *match, struct slice list, float weight)
+{
+	const uint64_t *within = match->within->words;
+	const uint32_t end = 64 * match->within->word_count;
+	const float weights[] = {0, weight};
+	uint64_t *found = match->found->words;
+	size_t count = match->doc_count;
+	struct slice item;
+
+	while (bytes_take(&list, OCCURRENCE_BYTES, &item) &&
+	    u16_load(item.data) < end) {
+		uint16_t doc = u16_load(item.data);
+		uint64_t bit = within[doc / 64] & UINT64_C(1) << (doc % 64);
+
+		match->docs[count] = doc;
+		count += (bit & ~found[doc / 64]) != 0;
+		found[doc / 64] |= bit;
+		match->counts[doc] += weights[bit != 0];
+	}
+	match->doc_count = count;
+}
+
 static void
 add_list(struct field_match *state, struct slice list, size_t item_bytes)
 {
 	const struct doc_set *within = state->match->within;
 	struct doc_set *found = state->match->found;
-	float *counts = state->match->counts;
-	float weight = (float)state->field->weight;
+	struct slice item;
 
 	(void)budget_spend(state->budget, list.size / item_bytes);
-	for (size_t at = 0; at + item_bytes <= list.size; at += item_bytes) {
-		uint32_t doc = u16_load(list.data + at);
-
-		doc_set_add_within(found, doc, within);
-		if (counts != NULL && doc_set_has(within, doc))
-			counts[doc] += weight;
-	}
+	if (state->match->counts != NULL)
+		count_occurrences(
+		    state->match, list, (float)state->field->weight);
+	else
+		while (bytes_take(&list, item_bytes, &item))
+			doc_set_add_within(found, u16_load(item.data), within);
 }
 
 static void
@@ -187,7 +209,7 @@ match_text(struct field_match *state, const struct query_node *node)
 }
 
 void
-match_terms(const struct term_match *match, const struct query_node *node)
+match_terms(struct term_match *match, const struct query_node *node)
 {
 	struct field_match state = {.match = match,
 	    .budget = match->query->budget,

@@ -11,9 +11,11 @@ struct term_match {
 	struct doc_set *found;
 	/* Unless NULL: each occurrence adds the weight of its field. */
 	float *counts;
+	uint16_t *docs; /* with counts: those found, and room for one more */
+	size_t doc_count;
 };
 
 /* Takes a node of the kind WORD, PHRASE, TAGS or MISSING. */
-void match_terms(const struct term_match *match, const struct query_node *node);
+void match_terms(struct term_match *match, const struct query_node *node);
 
 #endif

@@ -20,7 +20,7 @@ struct match_scratch {
 	float counts[SEGMENT_DOCUMENTS_MAX];
 	float scores[SEGMENT_DOCUMENTS_MAX];
 	uint16_t lengths[SEGMENT_DOCUMENTS_MAX];
-	uint16_t docs[SEGMENT_DOCUMENTS_MAX];
+	uint16_t docs[SEGMENT_DOCUMENTS_MAX + 1];
 };
 
 struct snapshot_part {

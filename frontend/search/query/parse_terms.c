@@ -109,8 +109,10 @@ parse_phrase(struct lexer *lexer, const struct field_mask *mask)
 		require_empty_values(lexer, mask);
 		return create_term(lexer, TERM_EXACT, text, false);
 	}
-	while (budget_is_ok(lexer->query->budget) &&
-	    words_next(&text, &lexer->token)) {
+	buffer_clear(&lexer->token, SIZE_MAX);
+	for (; budget_is_ok(lexer->query->budget) &&
+	     words_next(&text, &lexer->token);
+	     buffer_clear(&lexer->token, SIZE_MAX)) {
 		struct slice word = buffer_slice(&lexer->token);
 
 		if (analyzer_is_stop_word(lexer->query->analyzer, word))

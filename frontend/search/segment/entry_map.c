@@ -90,6 +90,38 @@ entry_map_find(const struct entry_map *map, const struct entry_name *name)
 	return position > 0 ? map->entries[position - 1] : NULL;
 }
 
+void
+entry_map_prefetch(
+    const struct entry_map *map, const struct entry_name *names, size_t count)
+{
+	const size_t mask = map->slot_count - 1;
+	struct map_entry *const *found[ENTRY_PREFETCH_MAX];
+	uint32_t hashes[ENTRY_PREFETCH_MAX];
+	size_t found_count = 0;
+
+	if (map->count == 0)
+		return;
+	for (size_t i = 0; i < count; i++) {
+		hashes[i] = hash_name(&names[i]);
+		__builtin_prefetch(&map->slots[hashes[i] & mask]);
+	}
+	for (size_t i = 0; i < count; i++) {
+		size_t at = hashes[i] & mask;
+
+		while (map->slots[at].position != 0 &&
+		    map->slots[at].hash != hashes[i])
+			at = (at + 1) & mask;
+		if (map->slots[at].position == 0)
+			continue;
+		found[found_count] = &map->entries[map->slots[at].position - 1];
+		__builtin_prefetch(found[found_count++]);
+	}
+	for (size_t i = 0; i < found_count; i++)
+		__builtin_prefetch((*found[i])->name);
+	for (size_t i = 0; i < found_count; i++)
+		__builtin_prefetch((*found[i])->data + (*found[i])->size);
+}
+
 static void
 grow_slots(struct entry_map *map)
 {

@@ -35,6 +35,12 @@ void entry_map_deinit(struct entry_map *map);
 struct map_entry *
 entry_map_find(const struct entry_map *map, const struct entry_name *name);
 
+#define ENTRY_PREFETCH_MAX 32U
+
+/* Hints that these entries are extended next, so their cache misses overlap. */
+void entry_map_prefetch(
+    const struct entry_map *map, const struct entry_name *names, size_t count);
+
 /* Adds `size` zeroes to the entry's list, and creates the entry if needed. */
 struct map_entry *entry_map_extend(
     struct entry_map *map, const struct entry_name *name, size_t size);

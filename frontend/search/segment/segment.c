@@ -172,6 +172,7 @@ struct file_read {
 	struct slice list;
 	/* Of a scan: */
 	struct iterator *iterator;
+	bool is_in_place;
 	segment_visitor *visit;
 	void *context;
 };
@@ -266,15 +267,24 @@ scan_file(void *context, struct error *err)
 	enum status status;
 
 	read->iterator = it;
+	if (read->is_in_place)
+		table_iterator_defer_values(it);
 	status = iterator_seek(
 	    it, entry_name_encode(read->name, read->segment->pool->name), err);
 	while (status == STATUS_OK && it->valid &&
-	    has_same_head(it->entry.key, read->name) &&
-	    read->visit(read->context,
-		text_behind(it->entry.key, ENTRY_HEAD_BYTES),
-		it->entry.value) &&
-	    read->err->code == STATUS_OK)
+	    has_same_head(it->entry.key, read->name)) {
+		const struct entry *entry = &it->entry;
+		bool goes_on = read->visit(read->context,
+		    text_behind(entry->key, ENTRY_HEAD_BYTES), entry->value);
+
+		if (entry->unverified_in != NULL)
+			status = table_reader_verify_value(
+			    entry->unverified_in, entry->value, err);
+		if (!goes_on || status != STATUS_OK ||
+		    read->err->code != STATUS_OK)
+			break;
 		status = iterator_next(it, err);
+	}
 	return status;
 }
 
@@ -302,6 +312,22 @@ segment_scan(struct segment *segment, const struct entry_name *first,
 			(void)visit(
 			    context, suffix, map_entry_list(map->entries[i]));
 	}
+}
+
+void
+segment_scan_in_place(struct segment *segment, const struct entry_name *first,
+    segment_visitor *visit, void *context, struct error *err)
+{
+	struct file_read read = {.segment = segment,
+	    .name = first,
+	    .err = err,
+	    .is_in_place = true,
+	    .visit = visit,
+	    .context = context};
+
+	if (err->code == STATUS_OK)
+		read_file(&read, scan_file);
+	iterator_close(read.iterator);
 }
 
 uint8_t *

@@ -125,6 +125,14 @@ segment_visitor(void *context, struct slice suffix, struct slice list);
 void segment_scan(struct segment *segment, const struct entry_name *first,
     segment_visitor *visit, void *context, struct error *err);
 
+/*
+ * The same for a file, without copying the lists. Each is verified only after
+ * its visit, so the visitor must be safe with any bytes.
+ */
+void
+segment_scan_in_place(struct segment *segment, const struct entry_name *first,
+    segment_visitor *visit, void *context, struct error *err);
+
 /* Adds an item of zeroes to a list in memory, and returns the item. */
 uint8_t *segment_append(
     struct segment *segment, const struct entry_name *name, size_t size);

@@ -90,6 +90,31 @@ add_word(struct addition *add, struct slice word)
 }
 
 static const char *
+add_some_words(struct addition *add, struct slice *text)
+{
+	struct entry_name names[ENTRY_PREFETCH_MAX];
+	size_t ends[ENTRY_PREFETCH_MAX + 1] = {0};
+	const char *problem = NULL;
+	size_t count = 0;
+
+	buffer_clear(&add->term, SIZE_MAX);
+	while (count < ENTRY_PREFETCH_MAX && words_next(text, &add->term))
+		ends[++count] = buffer_size(&add->term);
+	if (count == 0)
+		return NULL;
+	for (size_t i = 0; i < count; i++)
+		names[i] = (struct entry_name){SEGMENT_TERM, add->field->number,
+		    slice_of(buffer_slice(&add->term).data + ends[i],
+			ends[i + 1] - ends[i])};
+	entry_map_prefetch(&add->segment->entries, names, count);
+	for (size_t i = 0; i < count && problem == NULL; i++)
+		if (!analyzer_is_stop_word(add->analyzer, names[i].suffix))
+			problem = add_word(add, names[i].suffix);
+	progress_report();
+	return problem;
+}
+
+static const char *
 add_text(struct addition *add, struct slice text)
 {
 	uint32_t first_position = add->position;
@@ -97,10 +122,8 @@ add_text(struct addition *add, struct slice text)
 
 	if (text.size == 0 && (add->field->flags & FIELD_INDEXEMPTY) != 0)
 		return add_word(add, text);
-	while (problem == NULL && words_next(&text, &add->term))
-		if (!analyzer_is_stop_word(
-			add->analyzer, buffer_slice(&add->term)))
-			problem = add_word(add, buffer_slice(&add->term));
+	while (problem == NULL && text.size > 0)
+		problem = add_some_words(add, &text);
 	/* A phrase does not continue into the next value of an array. */
 	add->position += add->position != first_position;
 	return problem;

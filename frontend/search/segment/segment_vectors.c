@@ -78,25 +78,58 @@ segment_add_vector(struct segment *segment, const struct index_field *field,
 	    doc % VECTOR_LANES);
 }
 
-/* Returns NULL if the entry is absent, because its documents lack the field. */
-static const uint8_t *
-check_size(
-    struct segment *segment, struct slice list, size_t size, struct error *err)
+struct block_scan {
+	struct segment *segment;
+	const struct doc_set *within;
+	struct vector_scan *scan;
+	struct error *err;
+	unsigned center; /* of the probe */
+	struct vector_probe probe;
+};
+
+static bool
+has_size(const struct block_scan *state, struct slice list, size_t size)
 {
-	if (list.size != 0 && list.size != size)
-		segment_fail(
-		    segment, "an entry of vectors has a wrong size", err);
-	return list.size == size ? list.data : NULL;
+	if (list.size != size)
+		segment_fail(state->segment,
+		    "an entry of vectors has a wrong size", state->err);
+	return list.size == size;
 }
 
-static void
-scan_block(struct vector_scan *scan, const struct vector_probe *probe,
-    const uint8_t *block, uint32_t first, const struct doc_set *within)
+/* Returns false if no vector has this document's center. */
+static bool
+aim_probe(struct block_scan *state, uint32_t doc)
 {
-	struct vector_bounds bounds;
-	uint32_t near = vector_probe_block(probe, block, scan->limit, &bounds) &
-	    (uint32_t)(within->words[first / 64] >> (first % 64));
+	const struct index_field *field = state->scan->field;
+	struct slice center;
 
+	if (state->center == center_of(doc))
+		return true;
+	center = segment_get_numbered(state->segment, SEGMENT_CENTER,
+	    field->number, center_of(doc), state->err);
+	if (center.size == 0 ||
+	    !has_size(state, center, field->vector.dimensions * sizeof(float)))
+		return false;
+	state->center = center_of(doc);
+	vector_probe_init(
+	    &state->probe, &field->vector, state->scan->query, center.data);
+	return true;
+}
+
+/* The block is empty if none of its documents has the field. */
+static void
+scan_block(const struct block_scan *state, struct slice block, uint32_t first)
+{
+	uint32_t near =
+	    (uint32_t)(state->within->words[first / 64] >> (first % 64));
+	struct vector_scan *scan = state->scan;
+	struct vector_bounds bounds;
+
+	if (block.size == 0 ||
+	    !has_size(state, block, vector_block_bytes(&scan->field->vector)))
+		return;
+	near &=
+	    vector_probe_block(&state->probe, block.data, scan->limit, &bounds);
 	for (; near != 0; near &= near - 1) {
 		unsigned lane = (unsigned)__builtin_ctz(near);
 
@@ -105,35 +138,47 @@ scan_block(struct vector_scan *scan, const struct vector_probe *probe,
 	}
 }
 
+static bool
+visit_block(void *context, struct slice suffix, struct slice block)
+{
+	struct block_scan *state = context;
+	uint32_t first;
+
+	if (!has_size(state, suffix, sizeof(uint16_t)))
+		return false;
+	first = (256U * suffix.data[0] + suffix.data[1]) * VECTOR_LANES;
+	if (first / 64 >= state->within->word_count)
+		return false;
+	if (aim_probe(state, first))
+		scan_block(state, block, first);
+	return true;
+}
+
 void
 segment_scan_vectors(struct segment *segment, const struct doc_set *within,
     struct vector_scan *scan, struct error *err)
 {
-	const struct vector_shape *shape = &scan->field->vector;
-	unsigned field = scan->field->number;
-	unsigned center = UINT_MAX;
-	struct vector_probe probe;
+	struct block_scan state = {.segment = segment,
+	    .within = within,
+	    .scan = scan,
+	    .err = err,
+	    .center = UINT_MAX};
+	struct entry_name name = {
+	    .kind = SEGMENT_CODES, .field = scan->field->number};
 
+	/* A lookup costs about twice as much as a block in a scan. */
+	if (segment->file_bytes > 0 &&
+	    doc_set_count(within) > segment->document_count / VECTOR_LANES) {
+		segment_scan_in_place(segment, &name, visit_block, &state, err);
+		return;
+	}
 	for (uint32_t first = 0; doc_set_find(within, &first);
 	     first += VECTOR_LANES) {
-		const uint8_t *bytes;
-
 		first -= first % VECTOR_LANES;
-		if (center != center_of(first)) {
-			bytes = check_size(segment,
-			    segment_get_numbered(segment, SEGMENT_CENTER, field,
-				center_of(first), err),
-			    shape->dimensions * sizeof(float), err);
-			if (bytes == NULL)
-				continue;
-			center = center_of(first);
-			vector_probe_init(&probe, shape, scan->query, bytes);
-		}
-		bytes = check_size(segment,
-		    segment_get_numbered(segment, SEGMENT_CODES, field,
-			first / VECTOR_LANES, err),
-		    vector_block_bytes(shape), err);
-		if (bytes != NULL)
-			scan_block(scan, &probe, bytes, first, within);
+		if (aim_probe(&state, first))
+			scan_block(&state,
+			    segment_get_numbered(segment, name.kind, name.field,
+				first / VECTOR_LANES, err),
+			    first);
 	}
 }

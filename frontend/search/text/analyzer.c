@@ -35,7 +35,7 @@ languages_create(void)
 	struct slice text = slice_of_string(DEFAULT_STOP_WORDS);
 	struct buffer word = {0};
 
-	while (words_next(&text, &word))
+	for (; words_next(&text, &word); buffer_clear(&word, SIZE_MAX))
 		add_stop_word(&languages->stop_words, buffer_slice(&word));
 	buffer_deinit(&word);
 	return languages;

@@ -119,12 +119,12 @@ words_raise(struct slice text, struct buffer *out)
 	append_converted(text, utf8proc_toupper, out);
 }
 
-void
-words_unescape(struct buffer *text)
+static void
+unescape_from(struct buffer *text, size_t offset)
 {
 	uint8_t *bytes = text->data;
 	size_t end = text->end;
-	size_t kept = text->start;
+	size_t kept = text->start + offset;
 
 	for (size_t i = kept; i < end; i++) {
 		i += is_escape(slice_of(bytes + i, end - i));
@@ -133,9 +133,16 @@ words_unescape(struct buffer *text)
 	text->end = kept;
 }
 
+void
+words_unescape(struct buffer *text)
+{
+	unescape_from(text, 0);
+}
+
 bool
 words_next(struct slice *text, struct buffer *word)
 {
+	size_t offset = buffer_size(word);
 	size_t size;
 
 	while ((size = words_span(*text)) == 0) {
@@ -143,9 +150,9 @@ words_next(struct slice *text, struct buffer *word)
 			return false;
 		(void)words_take_character(text);
 	}
-	word->end = word->start;
 	words_fold(slice_of(text->data, size), word);
-	words_unescape(word);
+	if (memchr(text->data, '\\', size) != NULL)
+		unescape_from(word, offset);
 	*text = text_behind(*text, size);
 	return true;
 }

@@ -27,7 +27,7 @@ void words_raise(struct slice text, struct buffer *out);
 /* Removes the backslashes that escape a separator. */
 void words_unescape(struct buffer *text);
 
-/* Replaces `word` with the next word, folded. Returns false at the end. */
+/* Appends the next word, folded. Returns false at the end. */
 bool words_next(struct slice *text, struct buffer *word);
 
 /* Returns the text without ASCII white space at its ends. */

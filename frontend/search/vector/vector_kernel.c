@@ -7,6 +7,12 @@
 #include <sys/auxv.h>
 #endif
 
+/*
+ * The next block follows in the file, and hardware prefetches only within a
+ * page. The kernels advance a quarter faster, to cover its factors too.
+ */
+#define PREFETCH_BYTES 4096
+
 void
 vector_kernel_plain(const uint8_t *codes, const uint8_t *tables, size_t rows,
     uint16_t sums[VECTOR_LANES])
@@ -51,6 +57,7 @@ sum_avx2(const uint8_t *codes, const uint8_t *tables, size_t rows,
 		__m256i found = _mm256_add_epi8(look_up_avx2(tables + at, row),
 		    look_up_avx2(tables + at + 16, _mm256_srli_epi16(row, 4)));
 
+		__builtin_prefetch(codes + PREFETCH_BYTES + at + at / 4);
 		pairs = _mm256_add_epi16(pairs, found);
 		odd = _mm256_add_epi16(odd, _mm256_srli_epi16(found, 8));
 	}
@@ -75,6 +82,7 @@ sum_neon(const uint8_t *codes, const uint8_t *tables, size_t rows,
 		uint8x16_t low = vld1q_u8(tables + at);
 		uint8x16_t high = vld1q_u8(tables + at + 16);
 
+		__builtin_prefetch(codes + PREFETCH_BYTES + at + at / 4);
 		for (size_t i = 0; i < 4; i += 2) {
 			uint8x16_t row = vld1q_u8(codes + at + 8 * i);
 			uint8x16_t found = vaddq_u8(

@@ -253,7 +253,10 @@ indexes_work(struct index_shared *shared, uint64_t until_ns)
 
 		index_set_busy(
 		    index, state != INDEX_CURRENT || dissolve_some(index));
-		if (state != INDEX_CURRENT && state != INDEX_BEHIND)
+		/* The others, maybe thousands, would find no room either. */
+		if (state == INDEX_WAITING)
+			return false;
+		if (state == INDEX_AT_TARGET || state == INDEX_FAILED)
 			first_waiting =
 			    first_waiting != NULL ? first_waiting : index;
 		else if (index->is_busy)

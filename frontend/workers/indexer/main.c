@@ -61,7 +61,8 @@ static void
 schedule_turn(struct indexer *indexer, bool has_work, bool has_changes)
 {
 	indexer->has_worked |= has_work || has_changes;
-	indexer->poll_ms = has_work || has_changes
+	indexer->poll_ms =
+	    has_work || has_changes || indexer->shared.writer.is_writing
 	    ? POLL_MS_MIN
 	    : u64_min(indexer->poll_ms + 1, POLL_MS_MAX);
 	if (has_work)

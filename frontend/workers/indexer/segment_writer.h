@@ -26,6 +26,7 @@ struct segment_writer {
 	size_t segment_bytes_max;
 	uint32_t segment_documents_max;
 	struct error failure; /* of the last write */
+	bool is_writing;
 	/* Private: */
 	struct usage_reader usage;
 	struct segment_queue open;
@@ -34,7 +35,6 @@ struct segment_writer {
 	uint64_t next_number;
 	struct executor *executor;
 	struct loop_watch *watch;
-	bool is_writing;
 	struct stat directory; /* that the sandbox allows; zeroes: none */
 	bool has_own_disk;
 	/* These belong to the job while it runs. */

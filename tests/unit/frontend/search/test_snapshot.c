@@ -6,6 +6,7 @@
 #include "tests/support/scratch.h"
 #include "tests/support/search/small_index.h"
 #include "tests/support/suite.h"
+#include "common/os/file.h"
 
 static struct small_index shop;
 static struct scratch scratch;
@@ -22,7 +23,9 @@ open_shop(void)
 	bus_guard_install();
 	scratch_init(&scratch);
 	CU_ASSERT_FATAL(small_index_init(&shop,
-	    slice_of_string("ON JSON SCHEMA $.t AS t TEXT $.n AS n NUMERIC"),
+	    slice_of_string(
+		"ON JSON SCHEMA $.t AS t TEXT $.n AS n NUMERIC "
+		"$.v AS v VECTOR FLAT 6 TYPE INT8 DIM 2 DISTANCE_METRIC L2"),
 	    ' '));
 	segment_pool_init(&shop.pool, scratch.path);
 	put("a", "{\"t\":\"red chairs\",\"n\":1}");
@@ -95,6 +98,32 @@ a_hit_with_another_sequence_fails_the_query(void)
 	close_shop();
 }
 
+/* Codes are scanned in the mapping, and verified afterwards. */
+static void
+damaged_codes_fail_the_query(void)
+{
+	struct search_command command;
+	char path[PATH_BYTES_MAX];
+	struct file *file;
+	struct error err;
+
+	open_shop();
+	put("c", "{\"v\":[1,2]}");
+	write_file();
+	segment_path(shop.segment, path);
+	ASSERT_OK(
+	    file_open_writable(file_system_real(), path, &file, &err), &err);
+	ASSERT_OK(file_write_at(file, 1500, slice_of_string("x"), &err), &err);
+	file_close(file);
+	small_index_begin(&shop, &ft_search,
+	    slice_of_string("*=>[KNN 1 @v ab]"), 2, &command);
+	run(&command);
+	CU_ASSERT(
+	    command.budget.error.code == STATUS_IO && shop.segment->is_damaged);
+	search_command_deinit(&command);
+	close_shop();
+}
+
 static void
 note_document(
     void *context, struct slice key, const struct segment_record *record)
@@ -147,6 +176,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(later_writes_and_sealing_are_not_seen),
 	    SUITE_CASE(a_hit_with_another_sequence_fails_the_query),
+	    SUITE_CASE(damaged_codes_fail_the_query),
 	    SUITE_CASE(the_longest_keys_stay_distinct),
 	    SUITE_CASE(the_stored_definition_keeps_its_format),
 	};
