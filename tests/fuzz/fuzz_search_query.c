@@ -14,8 +14,7 @@ fill_shop(void)
 	static const char *const documents[] = {
 	    "{\"t\":\"folding chairs fold\",\"g\":\"red\",\"n\":1,\"v\":[1,2]}",
 	    "{\"t\":[\"a chair\",\"\"],\"g\":[true,\"\"],\"n\":[2.5,-1e300]}",
-	    "{\"t\":\"Ünï and a text that is longer than its prefix for "
-	    "sorting\"}",
+	    "{\"t\":\"Ünï, a text longer than the prefix in its column\"}",
 	    "{\"g\":\"red\",\"n\":0,\"p\":\"1,2\",\"v\":[0,0]}",
 	    "{\"n\":\"wrong\"}",
 	    "{}",

@@ -20,8 +20,10 @@ search_command_init(
 		.timeout_ms = QUERY_TIMEOUT_DEFAULT_MS,
 		.dialect = 1,
 		.language = setup->definition->language},
-	    .snapshot = {budget, setup->source, setup->scratch},
-	    .reply = {budget, request->protocol}};
+	    .snapshot = {.budget = budget,
+		.source = setup->source,
+		.scratch = setup->scratch},
+	    .reply = {.budget = budget, .protocol = request->protocol}};
 	args =
 	    arguments_of(request->words, request->word_count, &budget->error);
 	command->state = budget_new(budget, setup->type->state_bytes);

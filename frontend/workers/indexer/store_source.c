@@ -137,8 +137,9 @@ visit_fields(struct source *source, source_field_visitor *visit, void *context,
 void
 store_source_init(struct store_source *source, struct view_reader *view)
 {
-	*source = (struct store_source){
-	    .source = {open_document, find_field, visit_fields},
+	*source = (struct store_source){.source = {.open = open_document,
+					    .find_field = find_field,
+					    .visit_fields = visit_fields},
 	    .reader.view = view,
 	    .store = tcp_reader_store(&source->reader)};
 }
