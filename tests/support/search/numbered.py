@@ -69,6 +69,17 @@ class NumberedCase(NodeCase):
                 self.assertRaisesRegex(RespError, pattern):
             self.query(*command)
 
+    def wait_until_accepted(self, pattern: str, *command: Any) -> None:
+        def is_accepted() -> bool:
+            try:
+                self.query(*command)
+                return True
+            except RespError as error:
+                self.assertRegex(str(error), pattern)
+                return False
+
+        self.node.wait_for(is_accepted)
+
     def begin(self, *command: Any) -> RespClient:
         """Returns a new client whose command the node has read."""
         client = self.connect()
