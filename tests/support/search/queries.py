@@ -185,13 +185,20 @@ class Query:
     def check_distances(self, hits: list[Hit], name: str,
                         distances: dict[str, float]) -> None:
         order = []
+        ties = collections.defaultdict(list)
         for hit in hits:
             found = float(hit.content[name])
             assert hit.key in distances, hit
             assert is_close(found, distances[hit.key]), (
                 hit, distances[hit.key])
-            order.append((found, self.sequence(hit.key)))
-        assert order == sorted(set(order)), order
+            order.append(found)
+            # Cosines of parallel vectors may differ beyond the printed digits.
+            tie = tuple(self.rows[hit.key].values["v"][0]) if \
+                self.index.shape.metric == "COSINE" else found
+            ties[tie].append(self.sequence(hit.key))
+        assert order == sorted(order), order
+        for sequences in ties.values():
+            assert sequences == sorted(set(sequences)), (sequences, hits)
         self.counts["neighbours"] += len(hits)
 
     def check_nearest(self) -> None:
