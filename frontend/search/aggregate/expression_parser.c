@@ -16,7 +16,7 @@ struct expression_parser {
 	unsigned node_count;
 };
 
-/* A symbol stands before any other that begins it. */
+/* A longer symbol precedes its prefix. */
 static const struct binary_operator {
 	const char *symbol;
 	unsigned precedence;

@@ -26,7 +26,7 @@
 
 TAILQ_HEAD(segment_queue, segment);
 
-/* What the segments of a process share. */
+/* The state that all segments share. */
 struct segment_pool {
 	char directory[PATH_BYTES_MAX];
 	size_t memory_bytes; /* of the segments in memory */

@@ -15,7 +15,7 @@
 #include "frontend/workers/indexer/segment_writer.h"
 #include "frontend/workers/indexer/store_source.h"
 
-/* What all indexes share. */
+/* The state that all indexes share. */
 struct index_shared {
 	struct view_reader *view;
 	uint64_t view_ns; /* monotonic, from just before its refresh */

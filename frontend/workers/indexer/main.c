@@ -133,7 +133,7 @@ report(struct indexer *indexer)
 }
 
 /*
- * The supervisor makes a deleted directory anew, and a new sandbox allows it.
+ * The supervisor recreates a deleted directory, and a new sandbox allows it.
  */
 static void
 restart_if_directory_is_new(struct indexer *indexer)
