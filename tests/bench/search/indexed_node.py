@@ -13,6 +13,7 @@ from support.nodes.memory_sampler import Sampler
 from support.nodes.node import Node
 
 BATCHES = 5
+COMPACTION_SECONDS_MAX = 900
 IDLE_SECONDS = 0.3
 # An idle indexer still polls for changes.
 IDLE_CPU_SHARE = 0.03
@@ -35,7 +36,8 @@ class IndexedNode:
             reply = call_when_loaded(
                 self.client, ("FT.SEARCH", index, "*", "LIMIT", 0, 0))
             assert reply == [count], (index, reply, count)
-        self.node.settle()
+        self.node.wait_for(lambda: not self.node.has_pending_work(),
+                           COMPACTION_SECONDS_MAX)
         while True:
             before = cpu_of([self.indexer])
             time.sleep(IDLE_SECONDS)
