@@ -30,7 +30,8 @@ static bool
 check_rights(
     struct catalog_plan *plan, struct slice definition, unsigned rights)
 {
-	if (catalog_allows(&plan->catalog, plan->user, definition, rights))
+	if (search_catalog_allows(
+		&plan->catalog, plan->user, definition, rights))
 		return true;
 	plan->verdict = PLAN_DENIED;
 	error_set(&plan->error, STATUS_INVALID, SEARCH_ERROR_NO_RIGHTS);
@@ -55,31 +56,32 @@ check_room(struct catalog_plan *plan, enum catalog_kind kind)
 	    ? &plan->counts->indexes
 	    : &plan->counts->aliases;
 
-	return check_status(
-	    plan, catalog_check_room(&plan->catalog, kind, last, &plan->error));
+	return check_status(plan,
+	    search_catalog_check_room(
+		&plan->catalog, kind, last, &plan->error));
 }
 
 static bool
 check_whole(struct catalog_plan *plan)
 {
 	return check_status(
-	    plan, catalog_check_whole(&plan->catalog, &plan->error));
+	    plan, search_catalog_check_whole(&plan->catalog, &plan->error));
 }
 
 static bool
 read_entry(struct catalog_plan *plan, enum catalog_kind kind, struct slice name,
     struct catalog_entry *out)
 {
-	return check_status(
-	    plan, catalog_find(&plan->catalog, kind, name, out, &plan->error));
+	return check_status(plan,
+	    search_catalog_find(&plan->catalog, kind, name, out, &plan->error));
 }
 
 /* Sets plan->index. `missing` is the error if there is none. */
 static bool
 resolve_index(struct catalog_plan *plan, struct slice name, const char *missing)
 {
-	enum status status =
-	    catalog_resolve(&plan->catalog, name, &plan->index, &plan->error);
+	enum status status = search_catalog_resolve(
+	    &plan->catalog, name, &plan->index, &plan->error);
 
 	return check_status(plan, status) &&
 	    check_that(plan, plan->index.sequence != 0, missing) &&
@@ -166,8 +168,8 @@ plan_drop(struct catalog_plan *plan, const struct catalog_change *change)
 		return;
 	add_command(plan, COMMAND_DELETE, &plan->index);
 	(void)check_status(plan,
-	    catalog_list(&plan->catalog, CATALOG_ALIAS, drop_alias_of_index,
-		plan, &plan->error));
+	    search_catalog_list(&plan->catalog, CATALOG_ALIAS,
+		drop_alias_of_index, plan, &plan->error));
 }
 
 /* An alias belongs to the users of the index that it names now. */
@@ -249,6 +251,6 @@ catalog_plan_make(
 void
 catalog_plan_deinit(struct catalog_plan *plan)
 {
-	catalog_deinit(&plan->catalog);
+	search_catalog_deinit(&plan->catalog);
 	mem_free(plan->commands);
 }

@@ -9,7 +9,7 @@
 #define FRONTEND_REDIS_SEARCH_CATALOG_PLAN_H
 
 #include "common/command/command.h"
-#include "frontend/redis/search/catalog.h"
+#include "frontend/redis/search/search_catalog.h"
 
 #define SEARCH_ERROR_NO_RIGHTS \
 	"NOPERM this user has no permissions to access all keys of the index"
@@ -47,7 +47,7 @@ enum plan_verdict {
 
 /* The caller sets the first three fields, and zeroes the rest. */
 struct catalog_plan {
-	struct catalog catalog;
+	struct search_catalog catalog;
 	const struct user *user;
 	struct catalog_counts *counts;
 	enum plan_verdict verdict;

@@ -1,2 +1,2 @@
-$(call library,frontend/redis/search,catalog.c indexer_link.c,\
+$(call library,frontend/redis/search,search_catalog.c indexer_link.c,\
     frontend/core frontend/search/schema,)

@@ -12,7 +12,7 @@
 #define NAME_SHOWN_BYTES 256
 
 struct index_names {
-	struct catalog catalog;
+	struct search_catalog catalog;
 	const struct user *user;
 	struct buffer items;
 	size_t count;
@@ -41,16 +41,18 @@ wake_session(void *session)
 
 /* request->index is still the client's word, which may be an alias. */
 static enum answer
-start_query(
-    struct resp *resp, struct catalog *catalog, struct search_request *request)
+start_query(struct resp *resp, struct search_catalog *catalog,
+    struct search_request *request)
 {
 	struct resp_call *call = &resp->call;
 	struct catalog_entry index;
 	struct error err;
 	const struct user *user = identity_rights(call->identity, &err);
 
-	if (user == NULL || catalog_check_whole(catalog, &err) != STATUS_OK ||
-	    catalog_resolve(catalog, request->index, &index, &err) != STATUS_OK)
+	if (user == NULL ||
+	    search_catalog_check_whole(catalog, &err) != STATUS_OK ||
+	    search_catalog_resolve(catalog, request->index, &index, &err) !=
+		STATUS_OK)
 		return resp_reply_failure(call, &err);
 	/* Client libraries match both texts. */
 	if (index.sequence == 0 && request->verb == SEARCH_INFO)
@@ -58,7 +60,7 @@ start_query(
 	if (index.sequence == 0)
 		return resp_refuse(call, "%.*s: no such index",
 		    TEXT_SHOWN(request->index, NAME_SHOWN_BYTES));
-	if (!catalog_allows(catalog, user, index.value, KEY_READ))
+	if (!search_catalog_allows(catalog, user, index.value, KEY_READ))
 		return search_deny(call, request->index);
 	request->index = index.name;
 	request->definition_hash = hash64(index.value);
@@ -84,7 +86,7 @@ static enum answer
 run_query(struct resp_call *call, enum search_verb verb, uint32_t position)
 {
 	struct resp *resp = resp_of(call);
-	struct catalog catalog = {
+	struct search_catalog catalog = {
 	    .reader = &resp->tcp->reader, .database = call->database};
 	struct search_request request = {.verb = verb,
 	    .protocol = (uint8_t)resp_protocol(call),
@@ -107,7 +109,7 @@ run_query(struct resp_call *call, enum search_verb verb, uint32_t position)
 		resp->query = NULL;
 	}
 	answer = start_query(resp, &catalog, &request);
-	catalog_deinit(&catalog);
+	search_catalog_deinit(&catalog);
 	return answer;
 }
 
@@ -151,7 +153,7 @@ add_name(void *context, const struct catalog_entry *index)
 {
 	struct index_names *names = context;
 
-	if (!catalog_allows(
+	if (!search_catalog_allows(
 		&names->catalog, names->user, index->value, KEY_READ))
 		return;
 	resp_write_bulk(&names->items, index->name);
@@ -168,7 +170,7 @@ resp_run_ft_list(struct resp_call *call)
 	    .user = identity_rights(call->identity, &err)};
 
 	if (names.user != NULL &&
-	    catalog_list(&names.catalog, CATALOG_INDEX, add_name, &names,
+	    search_catalog_list(&names.catalog, CATALOG_INDEX, add_name, &names,
 		&err) == STATUS_OK) {
 		resp_write_set(call->out, resp_protocol(call), names.count);
 		buffer_append_slice(call->out, buffer_slice(&names.items));
@@ -176,6 +178,6 @@ resp_run_ft_list(struct resp_call *call)
 		resp_read_fail(&err, call->out);
 	}
 	buffer_deinit(&names.items);
-	catalog_deinit(&names.catalog);
+	search_catalog_deinit(&names.catalog);
 	return ANSWER_REPLIED;
 }

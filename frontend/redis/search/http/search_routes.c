@@ -10,7 +10,7 @@
 #include "frontend/core/session/refusals.h"
 #include "frontend/core/session/session.h"
 #include "frontend/http/http_call.h"
-#include "frontend/redis/search/catalog.h"
+#include "frontend/redis/search/search_catalog.h"
 #include "frontend/redis/search/http/hits_json.h"
 #include "frontend/redis/search/indexer_link.h"
 
@@ -23,7 +23,7 @@ struct route {
 	const struct http_page_query *query;
 	struct indexer_query **pending;
 	const struct user *user;
-	struct catalog catalog;
+	struct search_catalog catalog;
 	struct buffer body;
 };
 
@@ -60,7 +60,7 @@ append_index(void *context, const struct catalog_entry *index)
 	struct route *route = context;
 	struct buffer *body = &route->body;
 
-	if (!catalog_allows(
+	if (!search_catalog_allows(
 		&route->catalog, route->user, index->value, KEY_READ))
 		return;
 	buffer_printf(body, "%s{", body->data[body->end - 1] == '[' ? "" : ",");
@@ -74,8 +74,8 @@ list_indexes(struct route *route)
 	struct error err;
 
 	buffer_printf(&route->body, "{\"indexes\":[");
-	if (catalog_list(&route->catalog, CATALOG_INDEX, append_index, route,
-		&err) != STATUS_OK)
+	if (search_catalog_list(&route->catalog, CATALOG_INDEX, append_index,
+		route, &err) != STATUS_OK)
 		return http_call_fail(route->call, route->request, &err);
 	buffer_printf(&route->body, "]}\n");
 	return reply_body(route);
@@ -127,14 +127,15 @@ start_query(struct route *route, uint64_t waited_ms)
 	struct catalog_entry index;
 	struct error err;
 
-	if (catalog_check_whole(&route->catalog, &err) != STATUS_OK)
+	if (search_catalog_check_whole(&route->catalog, &err) != STATUS_OK)
 		return refuse_request(route, 409, slice_of_string(err.text));
-	if (catalog_resolve(&route->catalog, name, &index, &err) != STATUS_OK)
+	if (search_catalog_resolve(&route->catalog, name, &index, &err) !=
+	    STATUS_OK)
 		return http_call_fail(route->call, route->request, &err);
 	if (index.sequence == 0)
 		return refuse_request(route, 404,
 		    slice_of_string("this database has no such index"));
-	if (!catalog_allows(
+	if (!search_catalog_allows(
 		&route->catalog, route->user, index.value, KEY_READ))
 		return deny_request(route, ACCESS_NO_KEY, name);
 	send_query(route, &index, waited_ms);
@@ -212,7 +213,7 @@ run_route(struct http_call *call, struct request *request,
 	if (access != ACCESS_GRANTED && access != ACCESS_NO_KEY)
 		return deny_request(&route, access, slice_of_string(command));
 	answer = is_list ? list_indexes(&route) : advance_query(&route);
-	catalog_deinit(&route.catalog);
+	search_catalog_deinit(&route.catalog);
 	buffer_deinit(&route.body);
 	return answer;
 }

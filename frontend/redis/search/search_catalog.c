@@ -1,4 +1,4 @@
-#include "frontend/redis/search/catalog.h"
+#include "frontend/redis/search/search_catalog.h"
 
 #include "common/command/key_space.h"
 #include "common/lsm/view/view_reader.h"
@@ -13,18 +13,19 @@
 struct listing {
 	enum catalog_kind kind;
 	bool keys_only;
-	catalog_visit_fn *visit;
+	search_catalog_visit_fn *visit;
 	void *context;
 };
 
 void
-catalog_deinit(struct catalog *catalog)
+search_catalog_deinit(struct search_catalog *catalog)
 {
 	arena_deinit(&catalog->memory);
 }
 
 static struct slice
-make_key(struct catalog *catalog, enum catalog_kind kind, struct slice name)
+make_key(
+    struct search_catalog *catalog, enum catalog_kind kind, struct slice name)
 {
 	struct buffer bytes = {0};
 	struct slice key;
@@ -37,8 +38,8 @@ make_key(struct catalog *catalog, enum catalog_kind kind, struct slice name)
 }
 
 enum status
-catalog_find(struct catalog *catalog, enum catalog_kind kind, struct slice name,
-    struct catalog_entry *out, struct error *err)
+search_catalog_find(struct search_catalog *catalog, enum catalog_kind kind,
+    struct slice name, struct catalog_entry *out, struct error *err)
 {
 	struct entry entry;
 	bool found;
@@ -58,20 +59,21 @@ catalog_find(struct catalog *catalog, enum catalog_kind kind, struct slice name,
 }
 
 enum status
-catalog_resolve(struct catalog *catalog, struct slice name,
+search_catalog_resolve(struct search_catalog *catalog, struct slice name,
     struct catalog_entry *out, struct error *err)
 {
 	struct catalog_entry alias;
 
-	if (catalog_find(catalog, CATALOG_INDEX, name, out, err) != STATUS_OK)
+	if (search_catalog_find(catalog, CATALOG_INDEX, name, out, err) !=
+	    STATUS_OK)
 		return err->code;
 	if (out->sequence != 0)
 		return STATUS_OK;
-	if (catalog_find(catalog, CATALOG_ALIAS, name, &alias, err) !=
+	if (search_catalog_find(catalog, CATALOG_ALIAS, name, &alias, err) !=
 	    STATUS_OK)
 		return err->code;
 	return alias.sequence != 0
-	    ? catalog_find(catalog, CATALOG_INDEX, alias.value, out, err)
+	    ? search_catalog_find(catalog, CATALOG_INDEX, alias.value, out, err)
 	    : STATUS_OK;
 }
 
@@ -88,7 +90,7 @@ visit_entry(void *context, const struct tcp_entry *entry)
 }
 
 static enum status
-scan_prefix(struct catalog *catalog, struct slice prefix,
+scan_prefix(struct search_catalog *catalog, struct slice prefix,
     struct listing *listing, struct error *err)
 {
 	const struct tcp_store store = tcp_reader_store(catalog->reader);
@@ -121,8 +123,8 @@ scan_prefix(struct catalog *catalog, struct slice prefix,
 }
 
 enum status
-catalog_list(struct catalog *catalog, enum catalog_kind kind,
-    catalog_visit_fn *visit, void *context, struct error *err)
+search_catalog_list(struct search_catalog *catalog, enum catalog_kind kind,
+    search_catalog_visit_fn *visit, void *context, struct error *err)
 {
 	struct listing listing = {
 	    .kind = kind, .visit = visit, .context = context};
@@ -138,8 +140,8 @@ count_entry(void *count, const struct catalog_entry *entry)
 }
 
 enum status
-catalog_check_room(struct catalog *catalog, enum catalog_kind kind,
-    struct catalog_count *last, struct error *err)
+search_catalog_check_room(struct search_catalog *catalog,
+    enum catalog_kind kind, struct catalog_count *last, struct error *err)
 {
 	struct catalog_count now = {
 	    .sequence = view_reader_sequence(catalog->reader->view)};
@@ -163,7 +165,8 @@ catalog_check_room(struct catalog *catalog, enum catalog_kind kind,
 }
 
 enum status
-catalog_check_whole(const struct catalog *catalog, struct error *err)
+search_catalog_check_whole(
+    const struct search_catalog *catalog, struct error *err)
 {
 	const struct slot_table *table =
 	    view_reader_slots(catalog->reader->view);
@@ -177,7 +180,7 @@ catalog_check_whole(const struct catalog *catalog, struct error *err)
 }
 
 static bool
-allows_prefix(const struct catalog *catalog, const struct user *user,
+allows_prefix(const struct search_catalog *catalog, const struct user *user,
     struct slice prefix, unsigned rights)
 {
 	struct buffer end = {0};
@@ -191,8 +194,8 @@ allows_prefix(const struct catalog *catalog, const struct user *user,
 }
 
 bool
-catalog_allows(const struct catalog *catalog, const struct user *user,
-    struct slice definition, unsigned rights)
+search_catalog_allows(const struct search_catalog *catalog,
+    const struct user *user, struct slice definition, unsigned rights)
 {
 	struct index_definition decoded;
 	struct arena memory = {0};
