@@ -43,7 +43,7 @@ search_command_deinit(struct search_command *command)
 	if (command->setup.type->deinit != NULL)
 		command->setup.type->deinit(command);
 	buffer_deinit(&command->reply.bytes);
-	snapshot_deinit(&command->snapshot);
+	snapshot_release(&command->snapshot);
 	budget_deinit(&command->budget);
 }
 

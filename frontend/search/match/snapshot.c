@@ -29,7 +29,7 @@ snapshot_take(
 }
 
 void
-snapshot_deinit(struct snapshot *snapshot)
+snapshot_release(struct snapshot *snapshot)
 {
 	for (uint32_t i = 0; i < snapshot->part_count; i++) {
 		doc_set_release(snapshot->parts[i].live);

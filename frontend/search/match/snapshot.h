@@ -53,7 +53,7 @@ struct snapshot {
 
 void snapshot_take(
     struct snapshot *snapshot, struct segment *const *segments, size_t count);
-void snapshot_deinit(struct snapshot *snapshot);
+void snapshot_release(struct snapshot *snapshot);
 
 bool snapshot_is_damaged(const struct snapshot *snapshot);
 
