@@ -31,6 +31,7 @@ struct queued_query {
 	struct search_request request;
 	struct arena memory;
 	uint64_t begun_ms;
+	uint64_t snapshot_after_ms;
 	struct index *index;
 	struct search_command command;
 	struct store_source source; /* on a pinned view, while it runs */
@@ -127,6 +128,14 @@ waited_ms(const struct queued_query *query)
 	return clock_monotonic_ms(&clock_system) - query->begun_ms;
 }
 
+/* Such a query is not too slow, and its client should retry it. */
+static bool
+has_mostly_waited(const struct queued_query *query)
+{
+	return query->snapshot_after_ms >= HOLD_MS &&
+	    query->snapshot_after_ms > query->command.budget.timeout_ms / 2;
+}
+
 /* A damaged segment, and a lack of memory that other queries hold, pass. */
 static void
 finish(struct queued_query *query)
@@ -148,6 +157,9 @@ finish(struct queued_query *query)
 	else if ((is_damaged || code == STATUS_LIMITED) &&
 	    !budget_is_late(budget))
 		answer(query, STATUS_BUSY, SLICE_EMPTY);
+	else if (code == STATUS_TIMEOUT && has_mostly_waited(query))
+		answer_error(query, "LOADING ",
+		    "the index is 100% done, but the wait used up the TIMEOUT");
 	else
 		answer_error(
 		    query, has_own_text ? "" : "ERR ", budget->error.text);
@@ -186,6 +198,7 @@ take_snapshot(struct queued_query *query)
 	store_source_init(
 	    &query->source, view_reader_pin(index_source(index)->reader.view));
 	(void)index_aim(index, &query->source);
+	query->snapshot_after_ms = waited_ms(query);
 	snapshot_take(
 	    &query->command.snapshot, index->segments, index->segment_count);
 }
