@@ -26,7 +26,7 @@
 #define STORE_LOG_JOURNAL "log/journal" /* of a node in a cluster */
 #define STORE_OUTGOING "outgoing" /* checkpoints that others copy */
 #define STORE_INCOMING "incoming" /* a copy that is to be taken over */
-/* What the indexer may write, here and in the runtime directory. */
+/* The indexer's directory, here and in the runtime directory. */
 #define STORE_INDEX "index"
 /* A checkpoint that the supervisor is about to move elsewhere. */
 #define STORE_STAGED_CHECKPOINT "checkpoint.staged"

@@ -1,5 +1,5 @@
 /*
- * index_feed - tells the indexer which keys have changed, in a ring of its own.
+ * index_feed - reports changed keys to the indexer, in a separate ring.
  * frontend/workers/indexer/README.md explains the filter and the lineage.
  *
  * Failure  Never affects the store. Without the ring, queries fail.

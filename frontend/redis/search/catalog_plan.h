@@ -32,7 +32,7 @@ struct catalog_change {
 	size_t word_count;
 };
 
-/* What a worker keeps from one plan to the next. It starts zeroed. */
+/* A worker's state between two plans. It starts zeroed. */
 struct catalog_counts {
 	struct catalog_count indexes;
 	struct catalog_count aliases;

@@ -156,7 +156,7 @@ pipeline_prepare(
 	hits_init(&pipeline->hits, pipeline->row.query, snapshot, &needed);
 }
 
-/* Returns true if the row goes on to the next stage. */
+/* Returns true if the row passes to the next stage. */
 static bool
 pass(struct stage *stage, struct row *row)
 {

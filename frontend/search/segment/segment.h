@@ -6,7 +6,7 @@
  *
  * Failure    As in ../source/source.h. A file that cannot be read also sets
  *            `is_damaged`.
- * Ownership  Segments are reference-counted. What a read returns is borrowed
+ * Ownership  Segments are reference-counted. A read's result is borrowed
  *            until the next call on any segment of the pool.
  * Threads    A pool and its segments belong to one thread; see segment_file.h.
  */

@@ -1,8 +1,8 @@
 /*
  * segment_add - indexes one document into a segment in memory.
  *
- * A document with a problem (field_values.h) is recorded as failed. What was
- * added for it stays in the segment, and no query sees it.
+ * A document with a problem (field_values.h) is recorded as failed. Its partial
+ * entries stay in the segment, and no query sees them.
  */
 #ifndef FRONTEND_SEARCH_SEGMENT_SEGMENT_ADD_H
 #define FRONTEND_SEARCH_SEGMENT_SEGMENT_ADD_H

@@ -225,7 +225,7 @@ seal(struct segment_writer *writer, struct segment *segment)
 		write_next(writer);
 }
 
-/* Indexing should have room to go on while the oldest segment is written. */
+/* Indexing needs room to continue while the oldest segment is written. */
 static bool
 is_crowded(const struct segment_writer *writer)
 {
