@@ -27,6 +27,7 @@ struct staged_values {
 	struct buffer reserved; /* reservation_key_add() */
 	unsigned build_count;
 	unsigned conflict_count;
+	bool has_lacked_space; /* a short disk has ended a build */
 };
 
 struct script_call {

@@ -43,7 +43,7 @@
 
 /*
  *   BUILDING --all steps applied--> RECORDING --receipt applied--> run again
- *       \--an input has changed--> DISCARDING --value deleted----> run again
+ *       \--conflict, short disk--> DISCARDING --value deleted----> run again
  */
 enum builder_state {
 	BUILDER_BUILDING,
@@ -252,6 +252,20 @@ count_results(struct value_builder *builder, const struct write_result *result)
 	builder->sequence = result->group.sequence + last;
 }
 
+/*
+ * A removal chooses a rebuild while the disk has room, and the copy may use up
+ * that room. The next run finds the disk short, and removes in place.
+ */
+static bool
+may_remove_in_place(
+    const struct value_builder *builder, const struct write_result *result)
+{
+	return result->outcome == WRITE_NOT_APPLIED &&
+	    result->status == STATUS_NO_SPACE &&
+	    recipe_is_removal(&builder->recipe) &&
+	    !builder->call->staged.has_lacked_space;
+}
+
 static void
 on_result(struct write_waiter *waiter, const struct write_result *result)
 {
@@ -259,6 +273,9 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	bool is_evaluated = result->outcome == WRITE_EVALUATED;
 
 	if (is_evaluated && result->group.result == GROUP_CONDITION_FAILED) {
+		discard_value(builder);
+	} else if (may_remove_in_place(builder, result)) {
+		builder->call->staged.has_lacked_space = true;
 		discard_value(builder);
 	} else if (!is_evaluated || result->group.result != GROUP_APPLIED) {
 		fail_build(builder, result);

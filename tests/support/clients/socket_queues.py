@@ -4,11 +4,14 @@ it. A test can so order events without a reply from the node."""
 import fcntl
 import glob
 import socket
+import subprocess
 import termios
 
 from support.nodes.node import Node, is_idle
 
 ZERO_WINDOW_TIMER = "04"
+# More than the control messages that a stopped worker accumulates.
+LARGE_REQUEST_BYTES = 4096
 
 
 def _server_end(client: socket.socket) -> tuple[int, str]:
@@ -46,3 +49,14 @@ def wait_until_read(node: Node, *clients: socket.socket) -> None:
 def wait_until_full(node: Node, client: socket.socket) -> None:
     """Returns when the node cannot send more until the client reads."""
     node.wait_for(lambda: _server_end(client)[1] == ZERO_WINDOW_TIMER)
+
+
+def wait_until_queued(node: Node, pid: int) -> None:
+    """Returns when a large request waits for this worker, which is stopped."""
+    def has_request() -> bool:
+        table = subprocess.check_output(["ss", "--unix", "--processes"],
+                                        text=True)
+        return any(int(row.split()[2]) >= LARGE_REQUEST_BYTES
+                   for row in table.splitlines() if "pid=%d," % pid in row)
+
+    node.wait_for(has_request)

@@ -21,3 +21,20 @@ def leave_free(node: Node, free_bytes: int) -> None:
             except OSError as error:  # the node has taken space meanwhile
                 if error.errno != errno.ENOSPC:
                     raise
+
+
+def wait_for_steady_space(node: Node) -> None:
+    """Returns when compaction has ended, and the space of the replaced tables
+    is free. Readers keep those open for a while after their deletion."""
+    def holds_deleted_files() -> bool:
+        data = node.inside(node.data)
+        try:
+            named = sum(os.stat(os.path.join(folder, name)).st_blocks * 512
+                        for folder, _, names in os.walk(data) for name in names)
+        except FileNotFoundError:
+            return True
+        disk = os.statvfs(data)
+        return (disk.f_blocks - disk.f_bfree) * disk.f_frsize > named
+
+    node.settle()
+    node.wait_for(lambda: not holds_deleted_files())
