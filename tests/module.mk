@@ -265,7 +265,7 @@ torture-torn-moves: deps-torn ## move slots between two clusters with faults (MO
 	    $(BUILD)/tests/linear/check_history
 	@KVSTORE_BUILD=$(BUILD) ./tests/nemesis/torn_moves.py
 
-test-move-load: deps-test ## move slots under load and through failovers, at full size
+test-move-load: deps-all ## move slots under load and through failovers, at full size
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ELEMENTS=50000 ./tests/system/shards/test_move
 	@KVSTORE_BUILD=$(BUILD) ALL_STEPS=1 ./tests/system/shards/test_move_failover
