@@ -111,7 +111,7 @@ page="$build python3 chromium nginx-light nodejs"
 known='build run unit node test all torture ext4 moving upgrade deb packages
     bare torn images bench manual engine peers cluster clients queues fuzz fmt
     tidy lint page valkey bullmq chart image cross sysroot emulated dockerfile
-    release_0_1 vectors search'
+    release_0_1 s3 vectors search'
 wanted=
 add() {
 	for package; do
