@@ -184,12 +184,38 @@ list_contenders(struct ranking *ranking, uint32_t part,
 	return count;
 }
 
+/* Leaves out each group of 64 documents whose scores are all below `least`. */
+static uint32_t
+list_high_scores(
+    const struct doc_set *docs, const float *scores, float least, uint16_t *out)
+{
+	struct doc_set *kept = doc_set_create_like(docs);
+	uint32_t count;
+
+	for (size_t i = 0; i < docs->word_count; i++) {
+		unsigned low_count = 0;
+
+		if (docs->words[i] == 0)
+			continue;
+		for (size_t j = 0; j < 64; j++)
+			low_count += scores[64 * i + j] < least;
+		if (low_count < 64)
+			kept->words[i] = docs->words[i];
+	}
+	count = doc_set_list(kept, out);
+	doc_set_release(kept);
+	return count;
+}
+
 void
 ranking_offer_all(struct ranking *ranking, uint32_t part,
     const struct doc_set *docs, const float *scores)
 {
 	uint16_t *list = ranking->snapshot->scratch->docs;
-	uint32_t count = list_contenders(ranking, part, docs, list);
+	const struct hit *last = top_list_last(&ranking->hits);
+	uint32_t count = last != NULL && scores != NULL && is_by_score(ranking)
+	    ? list_high_scores(docs, scores, last->score, list)
+	    : list_contenders(ranking, part, docs, list);
 	/* Times and IDs grow with the documents' numbers. */
 	bool is_reversed = ranking->order.is_descending;
 	float score_min = 0;
@@ -197,7 +223,6 @@ ranking_offer_all(struct ranking *ranking, uint32_t part,
 	for (uint32_t i = 0; i < count; i++) {
 		uint32_t doc = list[is_reversed ? count - 1 - i : i];
 		float score = scores != NULL ? scores[doc] : 0;
-		const struct hit *last;
 
 		if (score < score_min)
 			continue;

@@ -8,7 +8,7 @@
 
 /* Fewer bits give bounds that exclude too few vectors. */
 #define CODE_BITS_MIN 384U
-#define CODE_BITS_STEP 64U
+#define CODE_BITS_STEP ((size_t)8 * VECTOR_ROWS_STEP)
 #define ROTATION_ROUNDS 4
 #define ROTATION_SEED 1
 #define DEVIATIONS_FLAT 4.0F

@@ -33,6 +33,19 @@ vector_kernel_plain(const uint8_t *codes, const uint8_t *tables, size_t rows,
 
 #if defined(__x86_64__)
 
+#define STEP_BYTES ((size_t)VECTOR_ROWS_STEP * VECTOR_LANES)
+#define CACHE_LINE_BYTES 64U
+
+static inline __attribute__((always_inline)) void
+prefetch_step(const uint8_t *codes, size_t first)
+{
+	const uint8_t *ahead = codes + PREFETCH_BYTES + first + first / 4;
+
+	for (size_t i = 0; i < STEP_BYTES + STEP_BYTES / 4;
+	     i += CACHE_LINE_BYTES)
+		__builtin_prefetch(ahead + i, 0, 2);
+}
+
 static __attribute__((target("avx2"))) __m256i
 look_up_avx2(const uint8_t *table, __m256i halves)
 {
@@ -52,14 +65,22 @@ sum_avx2(const uint8_t *codes, const uint8_t *tables, size_t rows,
 	__m256i low;
 	__m256i high;
 
-	for (size_t at = 0; at < rows * VECTOR_LANES; at += VECTOR_LANES) {
-		__m256i row = _mm256_loadu_si256((const void *)(codes + at));
-		__m256i found = _mm256_add_epi8(look_up_avx2(tables + at, row),
-		    look_up_avx2(tables + at + 16, _mm256_srli_epi16(row, 4)));
+	for (size_t first = 0; first < rows * VECTOR_LANES;
+	     first += STEP_BYTES) {
+		prefetch_step(codes, first);
+		for (size_t i = 0; i < STEP_BYTES; i += VECTOR_LANES) {
+			const uint8_t *table = tables + first + i;
+			__m256i row = _mm256_loadu_si256(
+			    (const void *)(codes + first + i));
+			__m256i found =
+			    _mm256_add_epi8(look_up_avx2(table, row),
+				look_up_avx2(
+				    table + 16, _mm256_srli_epi16(row, 4)));
 
-		__builtin_prefetch(codes + PREFETCH_BYTES + at + at / 4);
-		pairs = _mm256_add_epi16(pairs, found);
-		odd = _mm256_add_epi16(odd, _mm256_srli_epi16(found, 8));
+			pairs = _mm256_add_epi16(pairs, found);
+			odd =
+			    _mm256_add_epi16(odd, _mm256_srli_epi16(found, 8));
+		}
 	}
 	even = _mm256_sub_epi16(pairs, _mm256_slli_epi16(odd, 8));
 	low = _mm256_unpacklo_epi16(even, odd);

@@ -14,6 +14,8 @@
 #include <stdint.h>
 
 #define VECTOR_LANES 32U
+/* The number of rows is a multiple of this. */
+#define VECTOR_ROWS_STEP 8U
 
 typedef void vector_kernel(const uint8_t *codes, const uint8_t *tables,
     size_t rows, uint16_t sums[VECTOR_LANES]);

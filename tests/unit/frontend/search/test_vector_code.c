@@ -18,7 +18,8 @@ the_chosen_kernel_equals_the_plain_one(void)
 	static uint8_t tables[sizeof(codes)];
 	struct rng rng = rng_seeded(suite_seed());
 
-	for (size_t rows = 1; rows <= sizeof(codes) / VECTOR_LANES; rows *= 2) {
+	for (size_t rows = VECTOR_ROWS_STEP;
+	     rows <= sizeof(codes) / VECTOR_LANES; rows *= 2) {
 		uint16_t plain[VECTOR_LANES];
 		uint16_t chosen[VECTOR_LANES];
 
