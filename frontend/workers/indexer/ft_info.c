@@ -3,6 +3,7 @@
 
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/search/command/cursors.h"
+#include "frontend/search/vector/vector_code.h"
 #include "frontend/workers/indexer/index.h"
 #include "frontend/workers/indexer/index_commands.h"
 
@@ -141,14 +142,27 @@ write_definition(
 static void
 write_placeholders(struct info_map *info)
 {
-	static const char *const names[] = {"vector_index_sz_mb",
-	    "total_inverted_index_blocks", "offset_vectors_sz_mb",
-	    "doc_table_size_mb", "sortable_values_size_mb", "key_table_size_mb",
+	static const char *const names[] = {"total_inverted_index_blocks",
+	    "offset_vectors_sz_mb", "doc_table_size_mb",
+	    "sortable_values_size_mb", "key_table_size_mb",
 	    "records_per_doc_avg", "bytes_per_record_avg",
 	    "offsets_per_term_avg", "offset_bits_per_record_avg"};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		add_number(info, names[i], 0);
+}
+
+/* Returns the size of the codes of a document that has all its vectors. */
+static double
+code_bytes(const struct index_definition *definition)
+{
+	size_t bytes = 0;
+
+	for (size_t i = 0; i < definition->field_count; i++)
+		if (definition->fields[i].type == FIELD_VECTOR)
+			bytes +=
+			    vector_block_bytes(&definition->fields[i].vector);
+	return (double)bytes / VECTOR_LANES;
 }
 
 static void
@@ -168,6 +182,9 @@ write_sizes(struct info_map *info, const struct index *index,
 	add_count(info, "num_records", word_count);
 	add_number(
 	    info, "inverted_sz_mb", (double)figures->disk_bytes / MEGABYTE);
+	add_number(info, "vector_index_sz_mb",
+	    (double)figures->documents * code_bytes(&index->definition) /
+		MEGABYTE);
 	write_placeholders(info);
 	add_count(info, "hash_indexing_failures", figures->failures);
 	add_count(info, "indexing", figures->lag_ms > 0);

@@ -246,6 +246,7 @@ index_source(const struct index *index)
 struct index_figures
 index_get_figures(const struct index *index)
 {
+	const struct error *writing = &index->shared->writer.failure;
 	struct index_figures figures = {.database = index->database,
 	    .name = index->name,
 	    .segments = index->segment_count,
@@ -261,6 +262,9 @@ index_get_figures(const struct index *index)
 	for (size_t i = 0; i < index->segment_count; i++) {
 		const struct segment *segment = index->segments[i];
 
+		if (segment->file_bytes == 0 && !segment->is_open &&
+		    writing->code != STATUS_OK)
+			figures.unwritten = writing->text;
 		figures.documents += segment->indexed_count;
 		figures.failures += segment->failed_count;
 		figures.disk_bytes += segment->file_bytes;

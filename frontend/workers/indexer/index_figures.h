@@ -16,6 +16,7 @@ struct index_figures {
 	bool is_reconciling; /* being built, or compared with the store */
 	double progress; /* of that, from 0 to 1 */
 	const char *error; /* why the index cannot advance; NULL: it can */
+	const char *unwritten; /* why its files cannot be written, or NULL */
 };
 
 #endif

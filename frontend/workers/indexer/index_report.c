@@ -44,7 +44,7 @@ enum gauge {
 struct row {
 	const struct index_figures *figures;
 	const char *name; /* printable */
-	const char *error; /* likewise, or NULL */
+	const char *error; /* likewise, or NULL; also that of `unwritten` */
 	enum index_state state;
 };
 
@@ -116,7 +116,7 @@ append_list(struct buffer *out, const struct row *rows, size_t count)
 		    figures->documents, figures->failures, figures->segments,
 		    figures->disk_bytes, figures->memory_bytes,
 		    figures->lag_ms);
-		if (figures->error != NULL)
+		if (rows[i].error != NULL)
 			json_member_text(out, "note", rows[i].error);
 		else if (figures->is_reconciling)
 			buffer_printf(out, ",\"note\":\"%d %% done\"",
@@ -134,6 +134,18 @@ append_summary(struct buffer *out, const struct row *rows, size_t count)
 	buffer_append_byte(out, '}');
 }
 
+/* Such an index answers until its unwritten segments fill the memory. */
+static void
+append_unwritten(struct buffer *out, const struct row *rows, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (rows[i].figures->unwritten != NULL) {
+			buffer_printf(out, "index files cannot be written: %s",
+			    rows[i].error);
+			return;
+		}
+}
+
 static void
 append_problem(struct buffer *out, const struct row *rows, size_t count)
 {
@@ -148,11 +160,13 @@ append_problem(struct buffer *out, const struct row *rows, size_t count)
 		if (affected++ == 0)
 			first = &rows[i];
 	}
-	if (first == NULL)
+	if (first == NULL) {
+		append_unwritten(out, rows, count);
 		return;
+	}
 	buffer_printf(
 	    out, "%zu of %zu indexes cannot answer: ", affected, count);
-	if (first->error != NULL)
+	if (first->state == STATE_STALLED)
 		buffer_printf(out, "%s", first->error);
 	else
 		buffer_printf(out, "%s for %" PRIu64 " s",
@@ -256,6 +270,16 @@ withdraw_reports(const char *runtime_directory, struct error *cause)
 	(void)!path_remove(file_system_real(), path, cause);
 }
 
+static const char *
+encode_error(const struct index_figures *figures, struct arena *memory)
+{
+	const char *text =
+	    figures->error != NULL ? figures->error : figures->unwritten;
+
+	return text != NULL ? group_stats_label(slice_of_string(text), memory)
+			    : NULL;
+}
+
 void
 index_report_publish(const char *runtime_directory,
     const struct index_figures *figures, size_t count)
@@ -267,10 +291,7 @@ index_report_publish(const char *runtime_directory,
 	for (size_t i = 0; i < count; i++)
 		rows[i] = (struct row){.figures = &figures[i],
 		    .name = group_stats_label(figures[i].name, &names),
-		    .error = figures[i].error == NULL
-			? NULL
-			: group_stats_label(
-			      slice_of_string(figures[i].error), &names),
+		    .error = encode_error(&figures[i], &names),
 		    .state = find_state(&figures[i])};
 	qsort(rows, count, sizeof(*rows), compare_rows);
 	if (write_files(runtime_directory, rows, count, &err) != STATUS_OK)

@@ -9,7 +9,7 @@
  *   SUMMARY  {"count":N,"first":[...]}, with the start of that array.
  *   METRICS  In Prometheus's format. The first indexes have series of their
  *            own, and the rest share one, so sums and maxima cover all.
- *   PROBLEM  A sentence about stalled and lagging indexes; empty without any.
+ *   PROBLEM  A sentence about stalled, lagging or unwritten indexes, or empty.
  *
  * Failure  If a file cannot be written, the list is removed. Readers then
  *          report that the state is unknown.
