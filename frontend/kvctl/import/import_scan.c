@@ -112,6 +112,9 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 	    address->endpoint);
 	status = redis_scan_copy(&options, &counts, err);
 	progress_clear();
+	if (counts.has_indexes)
+		import_print("note: search indexes and their aliases are not "
+			     "imported; create them again with FT.CREATE");
 	if (status != STATUS_OK || !counts.is_part)
 		return status;
 	out->is_part = true;

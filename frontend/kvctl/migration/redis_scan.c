@@ -364,6 +364,18 @@ copy_libraries(struct scan *scan, struct error *err)
 	return STATUS_OK;
 }
 
+/* A server without search refuses the command, which is no failure. */
+static enum status
+look_for_indexes(struct scan *scan, struct error *err)
+{
+	const struct redis_reply *reply;
+
+	redis_client_send_line(scan->client, "FT._LIST");
+	if (redis_server_receive(scan->client, &reply, err) == STATUS_OK)
+		scan->counts->has_indexes = reply->count > 0;
+	return reply != NULL ? STATUS_OK : err->code;
+}
+
 /* The end, without a checksum, and the version, which is known by now. */
 static enum status
 complete(struct scan *scan, struct error *err)
@@ -388,6 +400,7 @@ fill(struct scan *scan, struct error *err)
 	buffer_append(&scan->output, "REDIS0006", RDB_MAGIC_BYTES);
 	if (connect_server(scan, err) != STATUS_OK ||
 	    copy_libraries(scan, err) != STATUS_OK ||
+	    look_for_indexes(scan, err) != STATUS_OK ||
 	    copy_databases(scan, err) != STATUS_OK)
 		return err->code;
 	return complete(scan, err);

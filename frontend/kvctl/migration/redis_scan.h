@@ -24,6 +24,7 @@ struct redis_scan_counts {
 	uint64_t keys;
 	uint64_t bytes; /* of the file */
 	bool is_part; /* of a Redis Cluster, whose other nodes have more */
+	bool has_indexes; /* the source does, and the file does not */
 };
 
 struct redis_scan_options {
