@@ -35,9 +35,10 @@ test-packages: ## test the packages in bare Debian 12 and 13 (needs root)
 	    RELEASE=$$release ./tests/packages/test_packages || exit; done
 
 .PHONY: test-bare
-test-bare: ## run the README in a bare Debian 12, also as Ubuntu's stand-in (needs root; BUSY=1)
+test-bare: ## run the README in a bare Debian 12 and 13, and in Ubuntu's stand-in (needs root; BUSY=1)
 	@./tests/support/deps.sh bare
 	@TESTS='$(TESTS)' ./tests/packages/test_bare_debian
+	@TESTS='$(TESTS)' RELEASE=trixie ./tests/packages/test_bare_debian -k make_run
 
 .PHONY: test-dockerfile
 test-dockerfile: deps-dockerfile ## build both images from the Dockerfile with buildah, and run them (needs root)
