@@ -297,6 +297,18 @@ copy_next(struct scan *scan, uint64_t *cursor, struct error *err)
 	return status;
 }
 
+/* A server without search refuses the command, which is no failure. */
+static enum status
+look_for_indexes(struct scan *scan, struct error *err)
+{
+	const struct redis_reply *reply;
+
+	redis_client_send_line(scan->client, "FT._LIST");
+	if (redis_server_receive(scan->client, &reply, err) == STATUS_OK)
+		scan->counts->has_indexes |= reply->count > 0;
+	return reply != NULL ? STATUS_OK : err->code;
+}
+
 static enum status
 copy_database(struct scan *scan, unsigned database, struct error *err)
 {
@@ -310,7 +322,8 @@ copy_database(struct scan *scan, unsigned database, struct error *err)
 		if ((backoff.delay_ms > 0 &&
 			connect_server(scan, err) != STATUS_OK) ||
 		    redis_server_select(scan->client, database, err) !=
-			STATUS_OK)
+			STATUS_OK ||
+		    look_for_indexes(scan, err) != STATUS_OK)
 			continue;
 		while (copy_next(scan, &cursor, err) == STATUS_OK) {
 			if (cursor == 0)
@@ -364,18 +377,6 @@ copy_libraries(struct scan *scan, struct error *err)
 	return STATUS_OK;
 }
 
-/* A server without search refuses the command, which is no failure. */
-static enum status
-look_for_indexes(struct scan *scan, struct error *err)
-{
-	const struct redis_reply *reply;
-
-	redis_client_send_line(scan->client, "FT._LIST");
-	if (redis_server_receive(scan->client, &reply, err) == STATUS_OK)
-		scan->counts->has_indexes = reply->count > 0;
-	return reply != NULL ? STATUS_OK : err->code;
-}
-
 /* The end, without a checksum, and the version, which is known by now. */
 static enum status
 complete(struct scan *scan, struct error *err)
@@ -400,7 +401,6 @@ fill(struct scan *scan, struct error *err)
 	buffer_append(&scan->output, "REDIS0006", RDB_MAGIC_BYTES);
 	if (connect_server(scan, err) != STATUS_OK ||
 	    copy_libraries(scan, err) != STATUS_OK ||
-	    look_for_indexes(scan, err) != STATUS_OK ||
 	    copy_databases(scan, err) != STATUS_OK)
 		return err->code;
 	return complete(scan, err);
