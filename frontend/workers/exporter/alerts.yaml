@@ -82,6 +82,13 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} has an index that cannot answer: see
         kvctl index list"
+  - alert: KvstoreIndexUnwritable
+    expr: max without (db, index) (kvstore_index_unwritable) > 0
+    for: 10m
+    labels: {severity: ticket}
+    annotations:
+      summary: "{{ $labels.instance }} cannot write index files: see kvctl index
+        list"
   - alert: KvstoreDocumentsNotIndexed
     expr: max without (instance) (kvstore_index_failed_documents) > 0
     for: 10m

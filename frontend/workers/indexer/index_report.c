@@ -38,6 +38,7 @@ enum gauge {
 	GAUGE_LAG,
 	GAUGE_BUILDING,
 	GAUGE_STALLED,
+	GAUGE_UNWRITABLE,
 	GAUGE_COUNT,
 };
 
@@ -67,6 +68,8 @@ static const struct {
 	"Whether the index is being built, or compared with the store."},
     [GAUGE_STALLED] = {"kvstore_index_stalled",
 	"Whether an error keeps the index from advancing."},
+    [GAUGE_UNWRITABLE] = {"kvstore_index_unwritable",
+	"Whether the index's files cannot be written."},
 };
 
 static enum index_state
@@ -186,7 +189,8 @@ append_sample(struct buffer *out, enum gauge gauge,
 		const uint64_t values[GAUGE_COUNT] = {figures->documents,
 		    figures->failures, figures->disk_bytes,
 		    figures->memory_bytes, figures->lag_ms * NS_PER_MS,
-		    figures->is_reconciling, figures->error != NULL};
+		    figures->is_reconciling, figures->error != NULL,
+		    figures->unwritten != NULL};
 
 		value = gauge == GAUGE_LAG ? u64_max(value, values[gauge])
 					   : value + values[gauge];
