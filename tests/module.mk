@@ -278,8 +278,10 @@ torture-leaders: deps-torn ## kill leaders while a follower is lagging (DEATHS=)
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@KVSTORE_BUILD=$(BUILD) ./tests/nemesis/lost_leaders.py
 
+# The tarball is built first, because it downloads packages for arm64.
 test-manual: deps-manual ## run the docs' examples that are slow or need root and systemd
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
+	@$(MAKE) $(QUIET) tarball
 	@./tests/run.sh $(BUILD) manual
 
 test-mixed: deps-upgrade ## test clusters that mix the previous release with this one

@@ -65,8 +65,8 @@ bullmq=$run
 # The benchmarks of search. NumPy finds the exact neighbors with OpenBLAS.
 vectors="$build python3 python3-numpy libopenblas0-serial python3-hnswlib
     valgrind"
-# A service, and a debugger.
-manual="$run $node git iproute2 gdb systemd"
+# A service, its packages, and a debugger. The tests have no network.
+manual="$run $node $deb iproute2 gdb systemd"
 # The benchmark of the engine alone, and the engines that it is compared with.
 engine="$build python3"
 peers="$engine librocksdb-dev libleveldb-dev liblmdb-dev"
