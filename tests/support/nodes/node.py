@@ -52,6 +52,8 @@ SHM = "/dev/shm" if (os.access("/dev/shm", os.W_OK) and
 CLOCK = os.path.join(BUILD, "tests/support/nodes/jumping_clock.so")
 
 IS_SANITIZED = os.path.basename(BUILD) in ("asan", "tsan")
+# ThreadSanitizer delays the signal that interrupts a slow script.
+INTERRUPTS_SCRIPTS = os.path.basename(BUILD) != "tsan"
 FINDS_LEAKS = os.path.basename(BUILD) == "asan"
 
 # Set by tests/packages/emulate.py.
