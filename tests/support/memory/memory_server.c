@@ -36,11 +36,16 @@ struct memory_server {
 	struct peer peers[PEERS_MAX]; /* the thread's */
 };
 
+/* A frontend has one thread, and global state. Some tests run two servers. */
+static pthread_mutex_t frontend_lock = PTHREAD_MUTEX_INITIALIZER;
+
 static void
 hang_up(struct peer *peer)
 {
 	close(peer->fd);
+	pthread_mutex_lock(&frontend_lock);
 	memory_door_close(peer->door);
+	pthread_mutex_unlock(&frontend_lock);
 	peer->fd = -1;
 }
 
@@ -95,6 +100,7 @@ serve(struct memory_server *server, struct peer *peer)
 	/* A client may first ask a new connection whom it has reached. */
 	peer->is_served = size <= FRAME_OPCODE_OFFSET ||
 	    bytes[FRAME_OPCODE_OFFSET] != FRAME_OPCODE_SHARD;
+	pthread_mutex_lock(&frontend_lock);
 	if (mode == MEMORY_SERVER_DOUBTS)
 		memory_door_fail_writes(peer->door, true);
 	if (mode == MEMORY_SERVER_BABBLES)
@@ -104,6 +110,7 @@ serve(struct memory_server *server, struct peer *peer)
 	else if (mode != MEMORY_SERVER_SILENT)
 		goes_on = memory_door_feed(
 		    peer->door, slice_of(bytes, (size_t)size), &out);
+	pthread_mutex_unlock(&frontend_lock);
 	send_all(peer, buffer_slice(&out),
 	    mode == MEMORY_SERVER_STUTTERS ? 1 : SIZE_MAX);
 	buffer_deinit(&out);
