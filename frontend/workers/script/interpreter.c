@@ -348,6 +348,9 @@ open_state(struct interpreter *interpreter)
 	interpreter->first = interpreter->next;
 	interpreter->collector_is_set = false;
 	interpreter->lua = lua;
+	/* The time limit may have expired while the state was replaced. */
+	if (interpreter->is_stopped != 0)
+		interpreter_stop(interpreter);
 }
 
 /* A signal may come meanwhile: interpreter_stop(). */
@@ -455,21 +458,12 @@ tidy_up(struct interpreter *interpreter)
 	open_state(interpreter);
 }
 
-/* Forgets that an earlier script was stopped. */
-static void
-clear_stop(struct interpreter *interpreter)
-{
-	lua_sethook(interpreter->lua, NULL, 0, 0);
-	interpreter->is_stopped = 0;
-}
-
 enum status
 interpreter_load(struct interpreter *interpreter, const char *name,
     struct slice text, int *function, struct error *err)
 {
 	struct loading loading = {interpreter, name, text, 0};
 
-	clear_stop(interpreter);
 	tidy_up(interpreter);
 	if (lua_cpcall(interpreter->lua, load, &loading) != 0)
 		return error_set(err, STATUS_INVALID, "%s",
@@ -557,7 +551,6 @@ interpreter_load_library(struct interpreter *interpreter, const char *digest,
 	    .code = code,
 	    .records = records};
 
-	clear_stop(interpreter);
 	tidy_up(interpreter);
 	interpreter->lacked_memory = false;
 	if (lua_cpcall(interpreter->lua, load_library, &call) == 0)
@@ -567,7 +560,6 @@ interpreter_load_library(struct interpreter *interpreter, const char *digest,
 		? STATUS_LIMITED
 		: STATUS_INVALID,
 	    "%s", lua_tostring(interpreter->lua, -1));
-	clear_stop(interpreter);
 	tidy_up(interpreter);
 	return err->code;
 }
@@ -593,7 +585,6 @@ interpreter_find_function(
 	struct library_call call = {
 	    .interpreter = interpreter, .digest = digest, .name = name};
 
-	clear_stop(interpreter);
 	(void)lua_cpcall(interpreter->lua, find_function, &call);
 	lua_settop(interpreter->lua, 0);
 	return call.function;
@@ -749,4 +740,11 @@ interpreter_stop(struct interpreter *interpreter)
 	if (interpreter->lua != NULL)
 		lua_sethook(interpreter->lua, on_stop,
 		    LUA_MASKCALL | LUA_MASKRET | LUA_MASKCOUNT, 1);
+}
+
+void
+interpreter_clear_stop(struct interpreter *interpreter)
+{
+	lua_sethook(interpreter->lua, NULL, 0, 0);
+	interpreter->is_stopped = 0;
 }

@@ -68,7 +68,10 @@ bool interpreter_has(const struct interpreter *interpreter, int function);
 bool interpreter_run(struct interpreter *interpreter,
     const struct interpreter_script *script, struct buffer *out);
 
-/* Ends the script that runs; for a signal handler. */
+/* Ends the script that runs or is about to run; for a signal handler. */
 void interpreter_stop(struct interpreter *interpreter);
+
+/* Lets scripts run again after one was ended. */
+void interpreter_clear_stop(struct interpreter *interpreter);
 
 #endif

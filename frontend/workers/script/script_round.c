@@ -767,6 +767,7 @@ script_round_run(struct script_round *round, struct slice scripts, bool goes_on,
 
 	round->is_slow = 0;
 	round->is_stopped = 0;
+	interpreter_clear_stop(round->interpreter);
 	if (!goes_on || round->has_discarded ||
 	    !overlay_continue(round->overlay, now_ms))
 		overlay_reset(round->overlay, now_ms);
