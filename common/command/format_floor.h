@@ -28,7 +28,7 @@ struct command;
 #define FEATURES_NEWEST_RULES FEATURE_APPLY_V3
 
 /* All that VERSION_PREVIOUS (common/base/version.h) can read. */
-#define FEATURES_PREVIOUS ((2u << FEATURE_BIT_SHARDS) - 1)
+#define FEATURES_PREVIOUS ((2u << FEATURE_BIT_SEARCH) - 1)
 
 static inline bool
 format_floor_is_in(uint32_t features)

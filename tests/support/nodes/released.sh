@@ -10,10 +10,11 @@ case $release in
 0.3.0) commit=e451124 ;;
 0.4.0) commit=b3ad4330 ;;
 0.5.0) commit=78025657 ;;
+0.6.0) commit=e4f8643d ;;
 *)
 	commit=$(git rev-parse --quiet --verify "$release^{commit}") || {
 		echo "released.sh: $release is neither a release from 0.1.0" \
-		    "to 0.5.0 nor a git revision" >&2
+		    "to 0.6.0 nor a git revision" >&2
 		exit 64
 	}
 	release=$commit

@@ -156,7 +156,7 @@ each_release_has_its_features(void)
 		uint32_t features;
 		bool is_too_old;
 	} releases[] = {{"0.1.0", 0, true}, {"0.4.0", 0, true},
-	    {"0.4.12", 0, true}, {"0.5.0", 1023, false},
+	    {"0.5.12", 0, true}, {"0.6.0", 16383, false},
 	    {KVSTORE_VERSION, FEATURES_KNOWN, false},
 	    {"0.10.0", FEATURES_KNOWN, false},
 	    {"99.0.0", FEATURES_KNOWN, false}};
