@@ -166,14 +166,14 @@ test: #! run the quick tests (MODE=asan or tsan; TESTS=paths)
 	@./tests/run.sh $(BUILD) $(or $(TESTS),quick)
 
 .PHONY: gate test-release suite-times
-gate: #! run what every change must pass: test-all, tidy and lint
+gate: #! run what every change must pass: most tests, tidy and lint
 	@./.ci/run
 
 test-release: #! run all that a release needs beyond the gate (hours; needs root)
 	@./tests/release.sh
 
-suite-times: ## write the durations of the last run into tests/suite.txt
-	@./tests/run.sh $(BUILD) --times
+suite-times: ## write the times of the last run into tests/suite.txt
+	@./tests/suite.py record $(BUILD)
 
 # Without these servers, test-all reports the comparison as not run.
 export NEWER_SERVERS ?= $(CURDIR)/build/servers
@@ -203,12 +203,13 @@ test-bucket-archive: deps-s3 ## test kvctl backup follow under kills, outages an
 
 # Tests that call `make install` run in parallel, so they must find everything
 # built, including the programs that write the manual pages.
-test-all: deps-all ## run the quick and slow tests (SKIP_QUICK=1: only the slow)
+test-all: deps-all #! run the full suite, which a finished feature must pass
 	@$(MAKE) $(QUIET) -j$$(nproc) node-programs unit-tests test-programs \
 	    fuzz-targets $(MANUAL_PROGRAMS)
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS) || true
-	@./tests/support/nodes/released.sh 0.5.0 >/dev/null || true
-	@./tests/run.sh $(BUILD) slow $(if $(filter 1,$(SKIP_QUICK)),,quick)
+	@for release in 0.5.0 0.6.0; do \
+	    ./tests/support/nodes/released.sh $$release >/dev/null || true; done
+	@./tests/run.sh $(BUILD) $(TESTS)
 
 unit: ## run only the unit tests, without installing anything
 	@$(MAKE) --no-print-directory -j$$(nproc) unit-tests
@@ -293,7 +294,7 @@ test-mixed: deps-upgrade ## test clusters that mix the previous release with thi
 
 test-floor: deps-upgrade ## raise the stores and clusters of every release to the floor
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs test-programs
-	@KVSTORE_BUILD=$(BUILD) RELEASES="0.1.0 0.2.0 0.3.0 0.4.0 0.5.0" \
+	@KVSTORE_BUILD=$(BUILD) RELEASES="0.1.0 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0" \
 	    ./tests/system/storage/test_floor
 
 test-shards: deps-test ## run the tests of shards at their full size
@@ -478,6 +479,7 @@ test-upgrade: deps-upgrade ## upgrade from each release, and roll back to the pr
 	    $(BUILD)/tests/support/nodes/fake_worker
 	@KVSTORE_BUILD=$(BUILD) BASELINE=0.4.0 ./tests/compare/test_same_entries
 	@KVSTORE_BUILD=$(BUILD) BASELINE=0.5.0 ./tests/compare/test_same_entries
+	@KVSTORE_BUILD=$(BUILD) BASELINE=0.6.0 ./tests/compare/test_same_entries
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_upgrade
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_old_data
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_failed_reload

@@ -2,13 +2,10 @@
 # Runs the tests of one build, in parallel and the longest first:
 #
 #   run.sh BUILD [--list] [SELECTION]...
-#   run.sh BUILD --times
 #
-# A selection is "quick", "slow" or "heavy" (see tests/suite.txt), a directory
-# below tests/ such as "unit" or "tests/system/redis", or the path of one test.
-# The default is the quick and the slow tests. --list prints the tests instead.
-# --times writes the durations of the last run into tests/suite.txt.
-# The suites "heavy" and "alone" count as slow. "alone" runs last, serially.
+# A selection is a suite of tests/suite.txt, a directory below tests/ such as
+# "unit" or "tests/system/redis", or the path of one test. The default is all
+# suites. --list prints the tests instead. The suite "alone" runs last, serially.
 #
 # Each test is a process of its own; its output is shown only if it fails.
 # Its line has its duration, and the CPU time of all its processes.
@@ -22,6 +19,7 @@ shift
 logs=$build/test-logs
 stalls=$build/tests/support/nodes/stalls.so
 timeout_s=900
+suites='quick heavy gate full alone'
 export KVSTORE_BUILD="$build"
 # The same commit gives the same run. make torture draws new seeds.
 export TEST_SEED="${TEST_SEED:-1}"
@@ -36,16 +34,16 @@ find_tests() {
 		sub(/\r$/, "")
 		if (NF == 0 || /^#/)
 			next
-		path = "tests/" $3
-		if (NF == 3)
-			listed[path] = $1 " " $2
+		path = "tests/" $4
+		if (NF == 4)
+			listed[path] = $1 " " $3
 		else
-			cases[path] = cases[path] $1 " " $2 " " path ":" $4 "\n"
+			cases[path] = cases[path] $1 " " $3 " " path ":" $5 "\n"
 		next
 	    }
 	    {
 		is_c = sub(/\.c$/, "")
-		unlisted = /^tests\/unit\// ? "0 quick" : "30 slow"
+		unlisted = /^tests\/unit\// ? "0 quick" : "30 full"
 		print ($0 in listed ? listed[$0] : unlisted),
 		    (is_c ? build "/" : "") $0
 		printf "%s", cases[$0]
@@ -59,14 +57,12 @@ find_suite() {
 
 # Prints "SUITE PROGRAM[:CASE]", the longest test first.
 select_tests() {
-	[ $# -gt 0 ] || set -- quick slow
+	[ $# -gt 0 ] || set -- $suites
 	for selection; do
 		path=${selection#./}
 		path=tests/${path#tests/}
-		if [ "$selection" = quick ] || [ "$selection" = heavy ]; then
+		if printf '%s\n' $suites | grep -qxF -e "$selection"; then
 			find_suite | grep " $selection "
-		elif [ "$selection" = slow ]; then
-			find_suite | grep -v " quick "
 		elif [ -x "$path" ]; then
 			find_tests "$path"
 		else
@@ -198,26 +194,7 @@ report_cpu_time() {
 	    END { printf "%7.1f s in total\n", total }'
 }
 
-update_times() {
-	updated=$(awk -v build="$build/" '
-	    FILENAME != "tests/suite.txt" {
-		if (index($2, build) == 1)
-			$2 = substr($2, length(build) + 1)
-		if ($1 == "PASS")
-			seconds[$2] = substr($3, 2)
-		next
-	    }
-	    { test = "tests/" $3 (NF == 4 ? ":" $4 : "") }
-	    test in seconds { sub(/^ *[0-9]+/, sprintf("%3d", seconds[test])) }
-	    { print }' "$logs/results" tests/suite.txt) &&
-		printf '%s\n' "$updated" >tests/suite.txt
-}
-
 case ${1:-} in
---times)
-	update_times
-	exit
-	;;
 --one)
 	run_one "$2"
 	exit 0

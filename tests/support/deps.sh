@@ -100,6 +100,8 @@ command -v npm >/dev/null || {
 # libFuzzer is clang's; llvm prints stacks and measures coverage.
 fuzz="$unit clang libclang-rt-dev llvm"
 fmt="git clang-format"
+# With it, the gate compiles only what has changed, also in a new clone.
+ccache=ccache
 # Both compile the sources, so they need the headers of all libraries.
 tidy="$node $fmt"
 # ESLint does not start without the packages that it recommends.
@@ -111,7 +113,7 @@ page="$build python3 chromium nginx-light nodejs"
 known='build run unit node test all torture ext4 moving upgrade deb packages
     bare torn images bench manual engine peers cluster clients queues fuzz fmt
     tidy lint page valkey bullmq chart image cross sysroot emulated dockerfile
-    release_0_1 s3 vectors search'
+    release_0_1 s3 vectors search ccache'
 wanted=
 add() {
 	for package; do

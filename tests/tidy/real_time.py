@@ -72,8 +72,8 @@ def read_exceptions() -> dict[tuple[str, str], int]:
 
 def list_tests_that_run_alone() -> set[str]:
     with open("tests/suite.txt") as file:
-        return {"tests/" + words[2] for words in map(str.split, file)
-                if len(words) == 3 and words[1] == "alone"}
+        return {"tests/" + words[3] for words in map(str.split, file)
+                if len(words) == 4 and words[2] == "alone"}
 
 
 def main() -> None:

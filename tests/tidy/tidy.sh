@@ -1,8 +1,10 @@
 #!/bin/sh
 # Checks what a script can check of the house style: layers, circles, lengths of
 # files, functions and lines, headers that compile alone, banned calls, formatting,
-# test cases that no target runs, and sleeps in system tests.
+# test cases that no target runs, sleeps in system tests, and the gate's budget.
 # Prints one line for each finding; the exit code is 0 when there is none.
+# Files that the compiler or the formatter found clean are remembered in the
+# user's cache, for all checkouts.
 set -u
 cd "$(dirname "$0")/../.." || exit
 sources=$(git ls-files --cached --others --exclude-standard \
@@ -69,6 +71,7 @@ tests/tidy/circles.py >>"$findings"
 tests/tidy/unrun.py >>"$findings" 2>&1
 tests/tidy/real_time.py >>"$findings" 2>&1
 tests/tidy/unpassed.py >>"$findings" 2>&1
+tests/suite.py check >>"$findings" 2>&1
 
 awk '
 function width(line,    i, columns) {
@@ -100,21 +103,48 @@ width($0) > 80 { print FILENAME ":" FNR ": line over 80 columns" }
 END { if (lines > 800) print last ":1: " lines " lines, more than 800" }
 ' $sources $tests >>"$findings"
 
+cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/kvstore-tidy
+mkdir -p "$cache"
+
 # What stands on libraft is built only where it is.
 headers=$(printf '%s\n' $sources $tests | grep '\.h$')
 [ -e /usr/include/raft.h ] || [ -d build/libraft ] ||
 	headers=$(printf '%s\n' $headers | grep -v '^replicator/')
-printf '%s\n' $headers | xargs -P "$(nproc)" -n 1 sh -c '
-	${CC:-cc} -std=c11 -I. -D_GNU_SOURCE -fsyntax-only -x c "$0" \
-	    2>/dev/null || echo "$0:1: does not compile alone"
-' >>"$findings"
+export compile="${CC:-cc} -std=c11 -I. -D_GNU_SOURCE -fsyntax-only -x c"
+printf '%s\n' $headers |
+    tests/tidy/unjudged.py "$cache" "$compile $(${CC:-cc} --version)" \
+	2>>"$findings" |
+    xargs -r -P "$(nproc)" -n 2 sh -c '
+	if $compile "$2" 2>/dev/null; then
+		touch "$0/$1"
+	else
+		echo "$2:1: does not compile alone"
+	fi' "$cache" >>"$findings"
+
+check_format() { # <"KEY FILE" lines
+	unchecked=$(cat)
+	[ -n "$unchecked" ] || return
+	# One call for all: starting it takes longer than a file.
+	warnings=$(echo "$unchecked" | cut -d ' ' -f 2 |
+	    xargs clang-format --dry-run 2>&1) || {
+		echo ".clang-format:1: clang-format failed: $warnings"
+		return
+	}
+	echo "$warnings" | awk -F: '/clang-formatted/ && !seen[$1]++ {
+	    print $1 ":" $2 ": not formatted; run make fmt" }'
+	echo "$unchecked" | while read -r key file; do
+		case $warnings in
+		*"$file:"*) ;;
+		*) true >"$cache/$key" ;;
+		esac
+	done
+}
 
 # Other versions of the formatter break lines elsewhere.
-if clang-format --version 2>/dev/null | grep -q 'version 14'; then
-	# One call for all: starting it takes longer than a file.
-	clang-format --dry-run $sources $tests 2>&1 |
-	    awk -F: '/clang-formatted/ && !seen[$1]++ {
-		print $1 ":" $2 ": not formatted; run make fmt" }' >>"$findings"
+if formatter=$(clang-format --version 2>/dev/null | grep 'version 14'); then
+	printf '%s\n' $sources $tests |
+	    tests/tidy/unjudged.py "$cache" "$formatter $(cat .clang-format)" |
+	    check_format >>"$findings"
 else
 	echo "tidy: clang-format 14 is not installed, formatting unchecked" >&2
 fi

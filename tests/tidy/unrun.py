@@ -9,9 +9,13 @@ import ast
 import os
 import re
 import subprocess
+import sys
 from collections.abc import Iterator
 
-SUITE = "tests/suite.txt"
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
+from suite import PATH as SUITE, Entry, read_lines
+
 # run.sh finds the tests in these directories. Any other needs its own command.
 SEARCHED = re.compile(
     r"tests/(unit|fuzz|component|model|matrix|system|manual)/")
@@ -160,15 +164,14 @@ def check_suite(modules: Modules) -> Iterator[str]:
               for part in (node, *cases_of(node))
               if "runs_alone" in map(ast.unparse, part.decorator_list)}
     listed = set()
-    for number, line in enumerate(read(SUITE).splitlines(), 1):
-        if not line or line.startswith("#"):
+    for number, entry in enumerate(read_lines(), 1):
+        if not isinstance(entry, Entry):
             continue
-        _, suite, name, *cases = line.split()
-        path = "tests/" + name
-        listed |= {(path, case) for case in cases}
-        if suite not in (("alone",) if cases else
-                         ("quick", "slow", "heavy", "alone")):
-            yield "%s:%d: invalid suite %s" % (SUITE, number, suite)
+        path = "tests/" + entry.test
+        if entry.case:
+            listed.add((path, entry.case))
+        if entry.case and entry.suite != "alone":
+            yield "%s:%d: only the suite alone has cases" % (SUITE, number)
         if not os.path.exists(path) and not os.path.exists(path + ".c"):
             yield "%s:%d: %s does not exist" % (SUITE, number, path)
     for path, case in sorted(marked ^ listed):

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Prints the directory with the programs of a release or a git revision, by
-# default of 0.1.0. The first call builds them from git.
+# default of 0.1.0. The first call builds them from git, in the user's cache,
+# where all checkouts find them.
 set -eu
 cd "$(dirname "$0")/../../.."
 release=${1:-0.1.0}
@@ -17,36 +18,40 @@ case $release in
 		    "to 0.6.0 nor a git revision" >&2
 		exit 64
 	}
-	release=$commit
 	;;
 esac
-folder=$PWD/build/released
-mkdir -p "$folder"
-exec 9>"$folder/lock"
+compiler=$({ ${CC:-cc} --version && ${CC:-cc} -dumpmachine; } | cksum)
+cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/kvstore-releases
+tree=$cache/$commit-${compiler%% *}
+mkdir -p "$cache"
+exec 9>"$tree.lock"
 flock 9 # several tests may call it at once
-if [ ! -d "$folder/$release" ]; then
-	git archive -o "$folder/source.tar" "$commit" || {
-		echo "released.sh: this clone lacks release $release, commit" \
-		    "$commit: git fetch --unshallow" >&2
-		exit 69
-	}
-	rm -rf "$folder/new"
-	mkdir "$folder/new"
-	tar -xf "$folder/source.tar" -C "$folder/new"
-	mv "$folder/new" "$folder/$release"
-	rm "$folder/source.tar"
+if [ -e "$tree/build/complete" ]; then
+	echo "$tree/build/release/bin"
+	exit
 fi
+git cat-file -e "$commit^{commit}" || {
+	echo "released.sh: this clone lacks release $release, commit" \
+	    "$commit: git fetch --unshallow" >&2
+	exit 69
+}
+# A build that was killed may have left truncated files.
+rm -rf "$tree"
+mkdir -p "$tree/build"
+git archive "$commit" | tar -xf - -C "$tree"
 # A release cannot get a libraft where the distribution's is too old, so it uses
 # the one that was unpacked for this build.
 target=build
 if [ -d build/libraft ]; then
 	[ "$release" != 0.1.0 ] || tests/support/deps.sh release_0_1 >&2
-	export C_INCLUDE_PATH="$PWD/build/libraft/include"
-	export LDFLAGS="-L../../libraft/lib"
+	cp -RL build/libraft "$tree/build"
+	export C_INCLUDE_PATH="$tree/build/libraft/include"
+	export LDFLAGS=-Lbuild/libraft/lib
 	target="-j$(nproc) programs"
 fi
 # It installs what it needs, and this build does not. Nothing of what this one
 # was asked for is for that one.
-env -u MAKEFLAGS -u MAKEOVERRIDES make -s -C "$folder/$release" MODE=release \
+env -u MAKEFLAGS -u MAKEOVERRIDES make -s -C "$tree" MODE=release \
     CC="${CCACHE:-} ${CC:-cc}" CCACHE= $target >&2
-echo "$folder/$release/build/release/bin"
+touch "$tree/build/complete"
+echo "$tree/build/release/bin"
