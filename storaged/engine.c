@@ -206,8 +206,8 @@ engine_is_new(const struct engine *engine)
 	struct buffer key = {0};
 	struct error ignored;
 	bool is_new = commit_features(engine->commit) == 0 &&
-	    store_has(
-		engine->config.options.data_directory, STORE_CREATED_NAME) &&
+	    store_has(engine->config.options.data_directory,
+		STORE_CREATED_0_6_NAME) &&
 	    tree_find_from(engine->tree, &(struct key_range){0},
 		commit_point(engine->commit)->sequence, 0, &key,
 		&ignored) == STATUS_OK &&
@@ -215,6 +215,13 @@ engine_is_new(const struct engine *engine)
 
 	buffer_deinit(&key);
 	return is_new;
+}
+
+bool
+engine_is_from_this_release(const struct engine *engine)
+{
+	return store_has(
+	    engine->config.options.data_directory, STORE_CREATED_0_7_NAME);
 }
 
 void

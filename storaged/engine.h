@@ -95,10 +95,13 @@ struct engine_log_state {
 void engine_log_state(const struct engine *engine, struct engine_log_state *);
 
 /*
- * Returns true if this release has created the store, and it has neither a
- * format feature nor a key. It may then start with the newest rules.
+ * Returns true if 0.6.0 or later has created the store, and it has neither a
+ * format feature nor a key. It may then start with rules above the floor.
  */
 bool engine_is_new(const struct engine *engine);
+
+/* Returns true if this release has created the store. */
+bool engine_is_from_this_release(const struct engine *engine);
 
 /*
  * Does what is due: takes in finished flushes and compactions and begins new

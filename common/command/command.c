@@ -144,7 +144,7 @@ slots_features(const struct command *command)
 
 	if (command_imports(command))
 		(void)u32_take(&value, &imported);
-	/* A cluster must not log it while a member of 0.5.0 cannot apply it. */
+	/* Release 0.5.0 has shards, but cannot apply this step. */
 	if (command->delta == SLOTS_CLONE)
 		imported = FEATURE_APPLY_V3;
 	return imported | FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_SHARDS;
@@ -267,6 +267,14 @@ command_enable_apply_v3(void)
 	    .key = slice_of_string(APPLY_V3_KEY)};
 }
 
+struct command
+command_enable_apply_v4(void)
+{
+	return (struct command){.op = COMMAND_OVERWRITE,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string(APPLY_V4_KEY)};
+}
+
 static bool
 is_same_switch(const struct command *command, struct command enable)
 {
@@ -289,6 +297,9 @@ command_system_features(const struct command *command)
 		return FEATURE_SPACES | FEATURE_APPLY_V2;
 	if (is_same_switch(command, command_enable_apply_v3()))
 		return FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_APPLY_V3;
+	if (is_same_switch(command, command_enable_apply_v4()))
+		return FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_APPLY_V3 |
+		    FEATURE_APPLY_V4;
 	if (command->op == COMMAND_SLOTS)
 		return slots_features(command);
 	return FEATURE_SPACES;

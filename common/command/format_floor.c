@@ -8,14 +8,34 @@
 _Static_assert((FEATURES_FLOOR & ~FEATURES_PREVIOUS) == 0,
     "the previous release must be able to read the floor");
 
+enum apply_version
+format_floor_apply_version(uint32_t features)
+{
+	if ((features & FEATURE_APPLY_V4) != 0)
+		return APPLY_VERSION_NEWEST;
+	if ((features & FEATURE_APPLY_V3) != 0)
+		return APPLY_VERSION_PREVIOUS;
+	return (features & FEATURE_APPLY_V2) != 0 ? APPLY_VERSION_FLOOR
+						  : APPLY_VERSION_FIRST;
+}
+
+static struct command
+enable_rules(enum apply_version version)
+{
+	if (version == APPLY_VERSION_NEWEST)
+		return command_enable_apply_v4();
+	if (version == APPLY_VERSION_PREVIOUS)
+		return command_enable_apply_v3();
+	CHECK(version == APPLY_VERSION_FLOOR);
+	return command_enable_apply_v2();
+}
+
 void
 format_floor_encode(enum floor_step step, uint64_t writer,
-    bool adds_newest_rules, struct buffer *out)
+    enum apply_version version, struct buffer *out)
 {
 	const struct command chunks = command_enable_chunks();
-	const struct command rules = adds_newest_rules
-	    ? command_enable_apply_v3()
-	    : command_enable_apply_v2();
+	const struct command rules = enable_rules(version);
 	struct batch_origin origin = {0};
 	struct batch_builder builder = {0};
 
@@ -38,5 +58,6 @@ format_floor_has_command(const struct command *command)
 	    command->database == SYSTEM_DATABASE && command->value.size == 0 &&
 	    (slice_equal(command->key, command_enable_chunks().key) ||
 		slice_equal(command->key, command_enable_apply_v2().key) ||
-		slice_equal(command->key, command_enable_apply_v3().key));
+		slice_equal(command->key, command_enable_apply_v3().key) ||
+		slice_equal(command->key, command_enable_apply_v4().key));
 }

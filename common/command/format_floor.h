@@ -10,8 +10,8 @@
  * A store is raised by ordinary batches, so a crash leaves it either raised or
  * unchanged, and all replicas change their rules at the same log entry.
  *
- * The same batches can add FEATURES_NEWEST_RULES, which rule out the previous
- * release. They do for a new store, and for `kvctl upgrade-format`.
+ * The same batches can add later write rules, of which the newest rule out the
+ * previous release. They do for a new store, and for `kvctl upgrade-format`.
  */
 #ifndef COMMON_COMMAND_FORMAT_FLOOR_H
 #define COMMON_COMMAND_FORMAT_FLOOR_H
@@ -25,7 +25,15 @@ struct command;
 	(FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS | FEATURE_APPLY_V2)
 
 /* The changed rules above the floor. */
-#define FEATURES_NEWEST_RULES FEATURE_APPLY_V3
+#define FEATURES_LATER_RULES (FEATURE_APPLY_V3 | FEATURE_APPLY_V4)
+
+/* Versions of the write rules, as in the field `apply_version` of a status. */
+enum apply_version {
+	APPLY_VERSION_FIRST = 1,
+	APPLY_VERSION_FLOOR = 2,
+	APPLY_VERSION_PREVIOUS = 3, /* the newest of VERSION_PREVIOUS */
+	APPLY_VERSION_NEWEST = 4
+};
 
 /* All that VERSION_PREVIOUS (common/base/version.h) can read. */
 #define FEATURES_PREVIOUS ((2u << FEATURE_BIT_SEARCH) - 1)
@@ -36,6 +44,9 @@ format_floor_is_in(uint32_t features)
 	return (features & FEATURES_FLOOR) == FEATURES_FLOOR;
 }
 
+/* Returns the newest write rules among `features`. */
+enum apply_version format_floor_apply_version(uint32_t features);
+
 /* The batches that raise a store, in the order in which they are sent. */
 enum floor_step {
 	FLOOR_REGISTRATION,
@@ -45,10 +56,11 @@ enum floor_step {
 
 /*
  * Replaces the contents of `out` with the batch of this step. `writer` is a
- * random number, and the same for both steps.
+ * random number, and the same for both steps. `version` is at least the
+ * floor's.
  */
 void format_floor_encode(enum floor_step step, uint64_t writer,
-    bool adds_newest_rules, struct buffer *out);
+    enum apply_version version, struct buffer *out);
 
 /* Returns true for the commands of FLOOR_WRITE, which store no data. */
 bool format_floor_has_command(const struct command *command);

@@ -17,8 +17,9 @@
 #define STORE_INSTANCE_NAME "instance" /* supervisor/FORMAT.md */
 #define STORE_RESTORING_NAME "restoring" /* until it has all its parts */
 #define STORE_UNUSED_NAME "unused" /* until the store was first opened */
-/* If this file exists, the first write enables the rules of this release. */
-#define STORE_CREATED_NAME "created-by-0.6"
+/* With each file, the first write enables the rules of that release. */
+#define STORE_CREATED_0_6_NAME "created-by-0.6"
+#define STORE_CREATED_0_7_NAME "created-by-0.7"
 #define STORE_EXPORTED_NAME "exported" /* packaging/redis/FORMAT.md */
 #define REPLICA_FILE_NAME "replica" /* of a node that may be in a cluster */
 /* If this file exists, the node is turned into a one-node cluster. */

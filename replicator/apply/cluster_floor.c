@@ -95,7 +95,7 @@ on_reply(void *context, enum status status, struct slice reply)
 }
 
 static void
-send_step(struct cluster_floor *floor, bool adds_newest_rules)
+send_step(struct cluster_floor *floor, enum apply_version version)
 {
 	struct error ignored;
 
@@ -104,14 +104,28 @@ send_step(struct cluster_floor *floor, bool adds_newest_rules)
 		floor->options.sink, &floor->sink, &ignored) != STATUS_OK)
 		return;
 	loop_timer_stop(floor->timer);
-	format_floor_encode(
-	    floor->step, floor->writer, adds_newest_rules, &floor->batch);
+	format_floor_encode(floor->step, floor->writer, version, &floor->batch);
 	floor->call = (struct store_call){.type = IPC_WRITE,
 	    .payload = buffer_slice(&floor->batch),
 	    .waits = true,
 	    .on_done = on_reply,
 	    .context = floor};
 	store_requests_call(floor->sink, &floor->call);
+}
+
+/* Returns the rules that the cluster gets if its store has no keys. */
+static enum apply_version
+version_if_new(const struct cluster_floor *floor)
+{
+	uint32_t common = FEATURES_LATER_RULES;
+	struct replicator_member member;
+
+	if (writes_features(floor->options.writes) != 0)
+		return APPLY_VERSION_FLOOR;
+	for (size_t i = 0;
+	     replicator_member(floor->options.replicator, i, &member); i++)
+		common &= member.features;
+	return format_floor_apply_version(FEATURES_FLOOR | common);
 }
 
 static void
@@ -124,7 +138,8 @@ on_state(void *context, enum status status, struct slice reply)
 	loop_timer_start(floor->timer, TICK_MS);
 	if (status == STATUS_OK &&
 	    apply_state_decode(reply, &state, &ignored) == STATUS_OK)
-		send_step(floor, state.is_new);
+		send_step(floor,
+		    state.is_new ? version_if_new(floor) : APPLY_VERSION_FLOOR);
 }
 
 /* On the leader, asks the store whether it is new, and then sends the step. */
@@ -150,16 +165,6 @@ ask_if_new(struct cluster_floor *floor)
 	store_requests_call(floor->store, &floor->call);
 }
 
-static bool
-may_get_newest_rules(const struct cluster_floor *floor)
-{
-	struct error ignored;
-
-	return writes_features(floor->options.writes) == 0 &&
-	    members_check(floor->options.replicator, 0, FEATURES_NEWEST_RULES,
-		&ignored) == STATUS_OK;
-}
-
 static void
 advance(struct cluster_floor *floor)
 {
@@ -181,10 +186,10 @@ advance(struct cluster_floor *floor)
 		report_ready(floor);
 		if (!has_caught_up(floor))
 			return;
-		if (may_get_newest_rules(floor))
+		if (version_if_new(floor) > APPLY_VERSION_FLOOR)
 			ask_if_new(floor);
 		else
-			send_step(floor, false);
+			send_step(floor, APPLY_VERSION_FLOOR);
 	}
 }
 

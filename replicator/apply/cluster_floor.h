@@ -10,8 +10,8 @@
  * cannot read the floor. A member that is down does not count, whatever it ran
  * last: it needs a release that can, before it takes part again.
  *
- * A new cluster also gets the newest rules, if all members support them. Only
- * the leader can tell that nothing was ever written, so the others leave such a
+ * A new cluster also gets the newest rules that all members support. Only the
+ * leader can tell that nothing was ever written, so the others leave such a
  * cluster to it.
  *
  * Failure  A refused step is retried until the log has the floor.

@@ -10,7 +10,7 @@
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/codec/json_text.h"
-#include "common/command/features.h"
+#include "common/command/format_floor.h"
 #include "common/ipc/adopt_message.h"
 #include "common/ipc/ipc_server.h"
 #include "common/ipc/write_hold.h"
@@ -584,17 +584,15 @@ service_create(struct worker *worker, const struct engine_options *options,
 }
 
 /* Returns the version of the rules by which the next write is applied. */
-static int
+static enum apply_version
 apply_version(const struct service *service)
 {
 	struct engine_log_state state;
 
 	engine_log_state(service->engine, &state);
 	if (service->floor.is_due)
-		return service->floor.is_new ? 3 : 2;
-	if ((state.features & FEATURE_APPLY_V3) != 0)
-		return 3;
-	return (state.features & FEATURE_APPLY_V2) != 0 ? 2 : 1;
+		return service->floor.version;
+	return format_floor_apply_version(state.features);
 }
 
 /* Appends a JSON object that tells how the store is. */
@@ -631,12 +629,13 @@ add_status(struct service *service, struct buffer *json)
 		    i == 0 ? "" : ",", status.levels[i].tables,
 		    status.levels[i].bytes);
 	buffer_printf(json,
-	    "],\"apply_version\":%d,\"apply_version_max\":3"
+	    "],\"apply_version\":%d,\"apply_version_max\":%d"
 	    ",\"entry_checksums\":true,\"old_format_tables\":%zu"
 	    ",\"scrub\":{\"rounds\":%" PRIu64 ",\"round_bytes\":%" PRIu64
 	    ",\"done_bytes\":%" PRIu64 ",\"errors\":%" PRIu64
 	    ",\"damaged_tables\":%zu,\"damage\":",
-	    apply_version(service), status.old_table_count, status.scrub.rounds,
+	    (int)apply_version(service), APPLY_VERSION_NEWEST,
+	    status.old_table_count, status.scrub.rounds,
 	    status.scrub.round_bytes, status.scrub.done_bytes,
 	    status.scrub.error_count, status.scrub.damaged_tables);
 	json_text_append(json, slice_of_string(status.scrub.damage));

@@ -1,10 +1,19 @@
 #include "storaged/service/store_floor.h"
 
 #include "common/command/batch.h"
-#include "common/command/format_floor.h"
 #include "common/os/random.h"
 #include "common/worker/reload_trial.h"
 #include "storaged/engine.h"
+
+static enum apply_version
+choose_version(const struct engine *engine)
+{
+	if (!engine_is_new(engine))
+		return APPLY_VERSION_FLOOR;
+	/* A node that was upgraded before its first write can roll back too. */
+	return engine_is_from_this_release(engine) ? APPLY_VERSION_NEWEST
+						   : APPLY_VERSION_PREVIOUS;
+}
 
 struct store_floor
 store_floor_make(const struct engine *engine, const char *runtime_directory)
@@ -14,7 +23,7 @@ store_floor_make(const struct engine *engine, const char *runtime_directory)
 	engine_log_state(engine, &state);
 	return (struct store_floor){.runtime_directory = runtime_directory,
 	    .is_due = !format_floor_is_in(state.features),
-	    .is_new = engine_is_new(engine)};
+	    .version = choose_version(engine)};
 }
 
 /* Frontends register when they start, which is no reason to raise the store. */
@@ -46,7 +55,7 @@ raise_store(struct store_floor *floor, struct engine *engine,
 	}
 	random_fill(&writer, sizeof(writer));
 	for (unsigned i = 0; i < FLOOR_STEP_COUNT; i++) {
-		format_floor_encode(i, writer, floor->is_new, &batches[i]);
+		format_floor_encode(i, writer, floor->version, &batches[i]);
 		steps[i].batch = batches[i].data + batches[i].start;
 		steps[i].batch_size = buffer_size(&batches[i]);
 	}

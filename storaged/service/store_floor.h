@@ -15,6 +15,7 @@
 #include <stddef.h>
 
 #include "common/base/status.h"
+#include "common/command/format_floor.h"
 
 struct engine;
 struct engine_request;
@@ -22,7 +23,7 @@ struct engine_request;
 struct store_floor {
 	const char *runtime_directory;
 	bool is_due; /* the next write raises the store */
-	bool is_new; /* it then gets the newest rules too */
+	enum apply_version version; /* of the rules that it then gets */
 };
 
 /* Borrows `runtime_directory`. */

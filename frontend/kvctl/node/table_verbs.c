@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/version.h"
 #include "common/command/format_floor.h"
 #include "common/command/key_space.h"
 #include "common/os/path.h"
@@ -209,7 +210,7 @@ upgrade_tables(const struct kvctl *kvctl, struct error *err)
 /* The versions of the write rules. */
 struct apply_versions {
 	long long used; /* 0 if the node runs a release before 0.5.0 */
-	long long newest; /* that the node's release has */
+	enum apply_version newest; /* that both the node and kvctl have */
 };
 
 static enum status
@@ -219,19 +220,21 @@ read_apply_versions(
 	json_t *store;
 	enum status status = sink_ask(
 	    kvctl, kvctl->timeout_ms, IPC_STATUS, SLICE_EMPTY, &store, err);
+	long long newest = field_number(store, "apply_version_max");
 
 	out->used = field_number(store, "apply_version");
-	out->newest = field_number(store, "apply_version_max");
 	/* Release 0.5.0 does not report it. */
-	if (out->newest == 0)
-		out->newest = 2;
+	if (newest < APPLY_VERSION_FLOOR)
+		newest = APPLY_VERSION_FLOOR;
+	out->newest = newest < APPLY_VERSION_NEWEST ? (enum apply_version)newest
+						    : APPLY_VERSION_NEWEST;
 	json_decref(store);
 	return status;
 }
 
 static enum status
 upgrade_apply(
-    const struct kvctl *kvctl, bool adds_newest_rules, struct error *err)
+    const struct kvctl *kvctl, enum apply_version version, struct error *err)
 {
 	struct buffer batch = {0};
 	enum status status = STATUS_OK;
@@ -240,7 +243,7 @@ upgrade_apply(
 
 	random_fill(&writer, sizeof(writer));
 	for (unsigned i = 0; i < FLOOR_STEP_COUNT && status == STATUS_OK; i++) {
-		format_floor_encode(i, writer, adds_newest_rules, &batch);
+		format_floor_encode(i, writer, version, &batch);
 		status = sink_ask(kvctl, kvctl->timeout_ms, IPC_WRITE,
 		    buffer_slice(&batch), NULL, err);
 	}
@@ -249,7 +252,7 @@ upgrade_apply(
 	    read_apply_versions(kvctl, &versions, err) != STATUS_OK)
 		return error_wrap(
 		    err, "the upgrade may be incomplete, and can be repeated");
-	if (versions.used < 2)
+	if (versions.used < APPLY_VERSION_FLOOR)
 		return error_set(err, STATUS_INVALID,
 		    "only the table format was upgraded, because a key starts "
 		    "with %u or more bytes of 0xff; rename that key",
@@ -271,11 +274,13 @@ kvctl_upgrade_format(const struct kvctl *kvctl)
 		    "of an earlier release, use that release's kvctl");
 	if (upgrade_tables(kvctl, &err) != STATUS_OK ||
 	    (versions.used < versions.newest &&
-		upgrade_apply(kvctl, versions.newest > 2, &err) != STATUS_OK))
+		upgrade_apply(kvctl, versions.newest, &err) != STATUS_OK))
 		return kvctl_fail(&err);
-	if (versions.newest == 2)
+	if (versions.newest < APPLY_VERSION_NEWEST)
 		return kvctl_say(EXIT_DONE,
-		    "note: the node runs 0.5.0, so it has only that release's "
-		    "format; upgrade the node, and run the command again");
+		    "note: the node runs %s, so it has only that release's "
+		    "format; upgrade the node, and run the command again",
+		    versions.newest == APPLY_VERSION_PREVIOUS ? VERSION_PREVIOUS
+							      : "0.5.0");
 	return EXIT_DONE;
 }

@@ -164,7 +164,7 @@ check_rules(const struct shard_link *source, const struct shard_link *target)
 	if (shard_figures_read_features(target, &target_features, &err) !=
 	    STATUS_OK)
 		return shard_link_fail(target, &err);
-	if ((source_features & ~target_features & FEATURES_NEWEST_RULES) == 0)
+	if ((source_features & ~target_features & FEATURES_LATER_RULES) == 0)
 		return EXIT_DONE;
 	return kvctl_say(EXIT_REFUSED,
 	    "shard %u has a newer format than shard %u: upgrade all nodes of "

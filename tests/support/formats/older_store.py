@@ -1,9 +1,12 @@
-"""Stores and clusters below the floor (common/command/format_floor.h).
+"""Stores and clusters with the formats of earlier releases.
 
-Release 0.5.0 makes them, as if it had taken them over from 0.4.0.
+An *upgraded* one has the write rules with which a release creates it. An
+*older* one is below the floor (common/command/format_floor.h): release 0.5.0
+makes it, as if it had taken it over from 0.4.0.
 """
 
 import contextlib
+import glob
 import json
 import os
 import subprocess
@@ -12,9 +15,10 @@ from contextlib import closing
 
 from support.clients.resp_client import RespClient
 from support.nodes.node import KVCTL, PATIENCE
-from upgrade.releases import released
+from upgrade.releases import PREVIOUS, released
 
-PREVIOUS = "0.5.0"
+# The last release that writes to a store without raising it.
+BEFORE_FLOOR = "0.5.0"
 
 
 def programs_of(release):
@@ -38,7 +42,7 @@ def apply_version(node):
     return status["store"]["apply_version"]
 
 
-def make_older_store(node, release=PREVIOUS):
+def make_older_store(node, release=BEFORE_FLOOR):
     """Call before the first start of a standalone node. The node keeps the
     programs of that release."""
     node.programs = programs_of(release)
@@ -54,7 +58,7 @@ def make_upgraded_store(node):
     """Call before the first start of a standalone node. The previous release
     creates the store, so that it can also open it later."""
     programs = node.programs
-    make_older_store(node).programs = programs
+    make_older_store(node, PREVIOUS).programs = programs
     return node
 
 
@@ -69,11 +73,22 @@ def start_upgraded_cluster(cluster):
     return cluster
 
 
-def start_older_cluster(cluster, release=PREVIOUS):
+def make_floor_store(node):
+    """Call before the first start. The store, or a cluster of such stores, gets
+    only the rules of the floor, as if 0.5.0 had created it."""
+    flags, node.flags = node.flags, []
+    node.start().end_clean()
+    node.flags = flags
+    for path in glob.glob(node.inside(node.data) + "/created-by-*"):
+        os.remove(path)
+    return node
+
+
+def start_older_cluster(cluster, release=BEFORE_FLOOR):
     """Replaces `cluster.start()`. The nodes keep running that release."""
     for node in cluster.nodes:
         node.programs = programs_of(release)
-    if release != PREVIOUS:
+    if release != BEFORE_FLOOR:
         return cluster.start()
     first = cluster.nodes[0]
     flags, first.flags = first.flags, []
