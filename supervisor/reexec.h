@@ -86,7 +86,7 @@ reexec_passes_connections(const struct reexec *reexec)
 {
 	/* After a failed start, the previous program's channels are unread. */
 	return reexec->next >= 0 && !reexec_is_pending(reexec) &&
-	    !reexec->is_rollback && !sync_point_skips("handover");
+	    !sync_point_skips("handover");
 }
 
 /* True if a former program waits for this one to get ready. */

@@ -15,6 +15,7 @@
 /* A server does not name its release, but it passes on all of its settings. */
 #define NEW_IN_0_4 "config.memory.limit"
 #define NEW_IN_0_5 "config.shards.enabled"
+#define NEW_IN_0_6 "config.search.segment_documents"
 
 #define LOG_IS_TOO_NEW                                                \
 	"the cluster's log has writes that release " VERSION_PREVIOUS \
@@ -75,7 +76,7 @@ enum status
 release_change_check_source(
     const struct reexec *reexec, const struct config *config, struct error *err)
 {
-	if (source_lacks(reexec, NEW_IN_0_5) &&
+	if (source_lacks(reexec, NEW_IN_0_6) &&
 	    store_is_member(config_text(config, CONFIG_DATA_DIR)))
 		return error_set(err, STATUS_VERSION,
 		    "release " KVSTORE_VERSION
@@ -94,11 +95,16 @@ enum status
 release_change_begin_trial(
     const struct supervisor *supervisor, struct error *err)
 {
-	return source_lacks(supervisor->reexec, NEW_IN_0_5)
-	    ? store_mark_set(file_system_real(),
-		  runtime_directory_path(supervisor->runtime),
-		  RELOAD_TRIAL_NAME, err)
-	    : STATUS_OK;
+	bool is_member =
+	    store_is_member(config_text(supervisor->config, CONFIG_DATA_DIR));
+	bool is_needed = is_member
+	    ? reexec_is_on_trial(supervisor->reexec)
+	    : source_lacks(supervisor->reexec, NEW_IN_0_5);
+
+	return is_needed ? store_mark_set(file_system_real(),
+			       runtime_directory_path(supervisor->runtime),
+			       RELOAD_TRIAL_NAME, err)
+			 : STATUS_OK;
 }
 
 void

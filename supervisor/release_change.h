@@ -4,13 +4,14 @@
  *
  *   from a release before 0.4.0   It cannot open a store that this one has
  *                                 opened.
- *   from 0.4.0, in a cluster      Another member may raise the format before
- *                                 this one is ready. A single node waits with
- *                                 that instead (common/worker/reload_trial.h).
- *   into a release before the     It cannot apply the log of a raised cluster,
- *   previous one                  and notices that only after it is ready.
- *   into the previous release     The same, once the log has a later feature
- *                                 (common/worker/later_features.h).
+ *   from a release before the     This one refuses the members that still run
+ *   previous one, in a cluster    it. A single node can reload from 0.4.0 on
+ *                                 (common/worker/reload_trial.h).
+ *   into a release before the     It may be unable to apply the log, and
+ *   previous one                  notices that only after it is ready.
+ *
+ * A reload into the previous release is refused once the log has a later
+ * feature (common/worker/later_features.h).
  *
  * In all other cases a release that cannot open the store or apply the log
  * exits before it is ready.

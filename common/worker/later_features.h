@@ -2,8 +2,8 @@
  * later_features - an empty file that a replicator creates for its server when
  * the log has an entry which the previous release cannot apply.
  *
- * That release would report that it is ready, and fail only at the entry. So
- * the server refuses a reload into it (supervisor/release_change.h).
+ * That release would fail only after all workers have stopped. So the server
+ * refuses a reload into it, also in a dry run (supervisor/release_change.h).
  */
 #ifndef COMMON_WORKER_LATER_FEATURES_H
 #define COMMON_WORKER_LATER_FEATURES_H

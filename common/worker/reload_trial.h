@@ -1,9 +1,10 @@
 /*
- * reload_trial - keeps a store in its format during a reload from a release
- * that cannot open the raised store, so that the reload can still fail.
+ * reload_trial - shows workers that a reload can still fail. A single node
+ * that comes from 0.4.0 keeps its store in a format which that release opens.
+ * A member checks the others' releases (replicator/apply/cluster_floor.h).
  *
  * The server creates the empty file `trial` in the runtime directory before it
- * starts any worker, and removes it when it can no longer return to that
+ * starts any worker, and removes it when it can no longer return to the old
  * release (supervisor/release_change.h).
  */
 #ifndef COMMON_WORKER_RELOAD_TRIAL_H

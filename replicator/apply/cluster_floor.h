@@ -6,9 +6,9 @@
  * of the previous release can commit them. Meanwhile the sink holds the
  * frontends' writes (replicator/writes/writes.h).
  *
- * The cluster is not raised while a member that is up runs a release that
- * cannot read the floor. A member that is down does not count, whatever it ran
- * last: it needs a release that can, before it takes part again.
+ * The cluster is not raised while a member that is up runs a release that is
+ * too old. A member that is down does not count, whatever it ran last: it needs
+ * a supported release before it takes part again.
  *
  * A new cluster also gets the newest rules that all members support. Only the
  * leader can tell that nothing was ever written, so the others leave such a
@@ -34,12 +34,14 @@ struct cluster_floor_options {
 	struct writes *writes;
 	const char *sink; /* the path of the node's socket for writes */
 	const char *store; /* the path of storaged's socket */
+	const char *runtime_directory;
 };
 
 /*
- * Also concludes the worker's start. Below the floor that waits for the other
- * members' releases, and fails with VERSION if one is too old. So a reload
- * returns to the old release instead of leaving a node that takes no writes.
+ * Also concludes the worker's start. Below the floor, and in a reload of a
+ * cluster without later rules, that waits for the other members' releases, and
+ * fails with VERSION if one is too old. So a reload returns to the old release
+ * instead of leaving a node that takes no writes.
  */
 struct cluster_floor *
 cluster_floor_create(const struct cluster_floor_options *options);

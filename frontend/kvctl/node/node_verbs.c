@@ -380,7 +380,7 @@ has_item(const json_t *answer, const char *name, const char *wanted)
 
 #define RAISE_TEXT                                                \
 	"release " KVSTORE_VERSION " raises the store's format, " \
-	"which releases before " VERSION_PREVIOUS " cannot open"
+	"which releases before 0.5.0 cannot open"
 
 /*
  * The running server may be too old to know. Like `cluster upgrade`, this takes
