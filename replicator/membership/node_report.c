@@ -95,8 +95,6 @@ describe_members(const struct node_parts *parts, const struct hello *own,
 		append_id(json, "incarnation", member.incarnation);
 		json_member_text(json, "version", member.hello->software);
 		describe_ports(member.hello, json);
-		if (member.hello->is_partial)
-			buffer_printf(json, ",\"partial\":true");
 		if (member.hello->reports_replica)
 			buffer_printf(json, ",\"reports_replica\":true");
 		if (member.is_up && hello_limits_differ(own, member.hello))

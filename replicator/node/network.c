@@ -353,13 +353,6 @@ replicator_note_health(
 }
 
 void
-replicator_note_floor(struct replicator *replicator)
-{
-	bootstrap_own_hello(replicator->bootstrap)->store_format =
-	    STORE_FORMAT_CHECKSUMS;
-}
-
-void
 replicator_pause_log(struct replicator *replicator, bool is_paused)
 {
 	if (replicator->log != NULL)

@@ -297,9 +297,6 @@ void replicator_note_store(
  */
 bool replicator_is_awaited(const struct replicator *replicator);
 
-/* The log has reached the floor; members of 0.5.0 then upgrade their tables. */
-void replicator_note_floor(struct replicator *replicator);
-
 /* What the disk allows, as who applies the entries says. */
 void
 replicator_note_space(struct replicator *replicator, enum space_state space);

@@ -153,7 +153,7 @@ hello_encode(const struct hello *hello, struct buffer *out)
 	u64_append(out, hello->batch_version);
 	for (size_t i = 1; i < NUMBERED_FEATURE_COUNT; i++)
 		server_set_encode(&hello->takers[i], out);
-	u64_append(out, hello->store_format);
+	u64_append(out, 0); /* unused */
 	u64_append(out, hello->drain_room);
 	encode_optional_fields(hello, out);
 }
@@ -232,7 +232,8 @@ later_take(struct slice body, struct hello *out)
 	    &out->last.digest, &out->end.index, &out->end.term,
 	    &out->end.digest, &out->differs, &out->diverged_index};
 	uint64_t *const version[] = {&out->batch_version};
-	uint64_t *const last[] = {&out->store_format, &out->drain_room};
+	uint64_t unused;
+	uint64_t *const last[] = {&unused, &out->drain_room};
 	uint64_t *const limits[] = {
 	    &out->limits.configured, &out->limits.effective};
 	bool is_valid;
@@ -286,7 +287,6 @@ hello_decode(struct slice body, struct hello *out, struct error *err)
 	    name_set_take(&body, &out->names) && later_take(body, out)) {
 		out->space = (enum space_state)space;
 		out->health = (enum store_health)health;
-		out->is_partial = body.size == 0;
 		return STATUS_OK;
 	}
 	return error_set(err, STATUS_CORRUPT, "malformed HELLO");

@@ -41,12 +41,6 @@ enum store_health {
 	STORE_HEALING = 3, /* it copies another member's */
 };
 
-/*
- * A member of 0.5.0 that receives this format in a HELLO begins to write
- * tables with entry checksums, which are part of the floor.
- */
-#define STORE_FORMAT_CHECKSUMS 3
-
 /* An entry of a log. */
 struct log_mark {
 	uint64_t index; /* 0: none is told */
@@ -127,7 +121,6 @@ struct hello {
 	/* Where clients in Redis Cluster mode reach it; "": nowhere. */
 	char cluster_address[HELLO_ADDRESS_BYTES_MAX + 1];
 	uint64_t batch_version; /* its numbered features; 0: not sent */
-	uint64_t store_format; /* STORE_FORMAT_CHECKSUMS once at the floor */
 	uint64_t drain_room; /* 1 more than hello_drain_bytes(); 0: not sent */
 	uint32_t
 	    later_features; /* that it supports, and that have no version */
@@ -147,11 +140,6 @@ struct hello {
 	char tcp_address[HELLO_ADDRESS_BYTES_MAX + 1];
 	char http_address[HELLO_ADDRESS_BYTES_MAX + 1];
 	bool has_shards_enabled; /* sent only with those */
-	/*
-	 * Set by decoding: the sender runs 0.5.0, which leaves out all that
-	 * follows `names` until it knows the receiver's release.
-	 */
-	bool is_partial;
 };
 
 /*

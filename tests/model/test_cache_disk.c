@@ -265,22 +265,6 @@ only_a_majority_of_short_disks_shrinks_the_cache(void)
 	}
 }
 
-/* Release 0.5.0 adds the cluster's decision to the uses that it reports. */
-static void
-a_report_of_release_0_5_yields_its_uses(void)
-{
-	static const uint8_t bytes[] = {3, 1, 0, 0, 0, /* flags, one item */
-	    1, 0, 0, 16, 0, 0, 0, 0, 0, /* 1 MiB for database 1 */
-	    7, 0, 0, 0};
-	static struct node_report report;
-
-	CU_ASSERT_TRUE(
-	    node_report_decode(slice_of(bytes, sizeof(bytes)), &report));
-	CU_ASSERT_FALSE(report.is_from_leader);
-	CU_ASSERT_EQUAL(report.hash_count, 1);
-	CU_ASSERT_EQUAL(report.hashes[0], 7);
-}
-
 int
 main(int argc, char **argv)
 {
@@ -296,7 +280,6 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_cache_whose_tables_are_in_a_backup_keeps_its_keys),
 	    SUITE_CASE(a_stalled_follower_falls_behind),
 	    SUITE_CASE(only_a_majority_of_short_disks_shrinks_the_cache),
-	    SUITE_CASE(a_report_of_release_0_5_yields_its_uses),
 	};
 
 	return suite_run("cache_disk", cases, SUITE_COUNT(cases), argc, argv);

@@ -3,7 +3,6 @@
 #include "common/codec/append.h"
 
 #define FROM_LEADER 4u
-#define IGNORED_ITEM_BYTES 9u
 
 void
 node_report_encode(const struct node_report *report, struct buffer *out)
@@ -23,13 +22,11 @@ node_report_encode(const struct node_report *report, struct buffer *out)
 bool
 node_report_decode(struct slice bytes, struct node_report *out)
 {
-	struct slice ignored;
-	uint32_t item_count;
+	uint32_t reserved;
 	uint8_t flags;
 
-	if (!u8_take(&bytes, &flags) || !u32_take(&bytes, &item_count) ||
-	    !bytes_take(
-		&bytes, (size_t)item_count * IGNORED_ITEM_BYTES, &ignored))
+	if (!u8_take(&bytes, &flags) || !u32_take(&bytes, &reserved) ||
+	    reserved != 0)
 		return false;
 	out->is_from_leader = (flags & FROM_LEADER) != 0;
 	out->hash_count = 0;

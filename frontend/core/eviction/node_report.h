@@ -4,8 +4,7 @@
  *
  *     u8   bit 2: the sender leads, and reports the uses of keys there;
  *          the other bits are ignored
- *     u32  how many items of 9 bytes follow, which are ignored; only release
- *          0.5.0 sends any
+ *     u32  0
  *          then, up to the end: u32 access_hash() of each key that was used
  *
  * Threads  Pure.

@@ -31,7 +31,7 @@ struct report_exchange {
 	uint64_t disk_sent_ms;
 	uint64_t node_sent_ms;
 	bool is_sending; /* a message that arrives now is this node's own */
-	/* Of the leader's last report. Leaders before 0.6.0 send no uses. */
+	/* Of the leader's last report. */
 	uint64_t leader_heard_ms;
 	struct node_report outgoing;
 	struct node_report incoming;

@@ -136,12 +136,11 @@ add_if_down(struct cluster_map *map, const struct cluster_map *previous,
 	}
 }
 
-/* A member can be up before a complete HELLO has named its ports. */
+/* A member can be up before its HELLO has named its ports. */
 static bool
 is_unknown(const struct cluster_map *map, const json_t *member)
 {
-	return !is_set(member, "self") &&
-	    (text(member, "version")[0] == '\0' || is_set(member, "partial")) &&
+	return !is_set(member, "self") && text(member, "version")[0] == '\0' &&
 	    text(member, map->address_key)[0] == '\0';
 }
 

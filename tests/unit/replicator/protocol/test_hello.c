@@ -42,7 +42,6 @@ sample_hello(void)
 	    .diverged_index = 8,
 	    .cluster_address = "h:7000",
 	    .batch_version = 3,
-	    .store_format = STORE_FORMAT_CHECKSUMS,
 	    .drain_room = 5};
 
 	add_name(&hello.names, "n2");
@@ -69,7 +68,7 @@ static const char golden_hello[] =
     "\3\0\0\0\0\0\0\0\1\0\0\0\10\0\0\0\0\0\0\0"
     "\1\0\0\0\11\0\0\0\0\0\0\0"
     "\1\0\0\0\7\0\0\0\0\0\0\0"
-    "\3\0\0\0\0\0\0\0\5\0\0\0\0\0\0\0";
+    "\0\0\0\0\0\0\0\0\5\0\0\0\0\0\0\0";
 
 static void
 hello_is_as_agreed(void)
@@ -98,7 +97,6 @@ hello_is_as_agreed(void)
 	CU_ASSERT_STRING_EQUAL(out.name, "n1");
 	CU_ASSERT_STRING_EQUAL(out.address, "h:10001");
 	CU_ASSERT_STRING_EQUAL(out.software, "0.1");
-	CU_ASSERT_FALSE(out.is_partial);
 	CU_ASSERT_TRUE(name_set_equal(&out.names, &hello.names));
 	CU_ASSERT_EQUAL(out.certificate_end_s, 6);
 	CU_ASSERT_EQUAL(out.data, 7);
@@ -121,7 +119,6 @@ hello_is_as_agreed(void)
 	CU_ASSERT_EQUAL(out.takers[3].count, 1);
 	CU_ASSERT_TRUE(server_set_has(&out.takers[3], 7));
 	CU_ASSERT_EQUAL(hello_features(&out), FEATURE_SPACES | FEATURE_HASHES);
-	CU_ASSERT_EQUAL(out.store_format, STORE_FORMAT_CHECKSUMS);
 	CU_ASSERT_EQUAL(hello_drain_bytes(&out), 4);
 	buffer_deinit(&body);
 }
@@ -144,7 +141,6 @@ the_first_hello_is_taken(void)
 	CU_ASSERT_EQUAL(out.takers[3].count, 0);
 	CU_ASSERT_EQUAL(hello_features(&out), 0);
 	CU_ASSERT_STRING_EQUAL(out.cluster_address, "");
-	CU_ASSERT_EQUAL(out.store_format, 0);
 	CU_ASSERT_EQUAL(hello_drain_bytes(&out), UINT64_MAX);
 }
 
@@ -329,7 +325,6 @@ a_hello_may_grow(void)
 	CU_ASSERT_EQUAL(out.names.count, 2);
 	CU_ASSERT_EQUAL(out.certificate_end_s, 0);
 	CU_ASSERT_EQUAL(out.data, 0);
-	CU_ASSERT_TRUE(out.is_partial);
 	CU_ASSERT_EQUAL(hello_features(&out), 0);
 	hello_encode(&hello, &body);
 	/* Empty optional fields, then the fields of a future release. */

@@ -101,10 +101,6 @@ a_member_counts_before_its_first_hello(void)
 
 	CU_ASSERT_EQUAL(map.count, 1);
 	CU_ASSERT_EQUAL(map.unknown_count, 1);
-	map = take(REPORT("n2",
-	    SELF "," MEMBER("n2", "2",
-		"\"up\":true,\"version\":\"0.5.0\",\"partial\":true")));
-	CU_ASSERT_EQUAL(map.unknown_count, 1);
 }
 
 #define REPLICA(name, id, role) \
