@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "common/base/check.h"
@@ -570,7 +571,8 @@ main(int argc, char **argv)
 	uint64_t command_count_max;
 
 	if (argc < 4 || (file = fopen(argv[1], "wb")) == NULL) {
-		fputs("usage: random_log FILE SEED COMMANDS [apply-v2]\n",
+		fputs("usage: random_log FILE SEED COMMANDS "
+		      "[apply-v2|apply-v3]\n",
 		    stderr);
 		return 64;
 	}
@@ -585,6 +587,10 @@ main(int argc, char **argv)
 	/* Revisions before 0.5.0 differ on long strings with both features. */
 	send_alone(
 	    is_apply_v2 ? command_enable_apply_v2() : command_enable_chunks());
+	if (is_apply_v2 && strcmp(argv[4], "apply-v3") == 0) {
+		send_alone(command_enable_chunks());
+		send_alone(command_enable_apply_v3());
+	}
 	while (command_count < command_count_max) {
 		now_ms += random_below(20);
 		/* Distant deadlines pass, and so does the writer's. */

@@ -5,6 +5,7 @@ import time
 import unittest
 from contextlib import closing
 
+from documents import Documents
 from later_features import LaterFeatures
 from support.clients.resp_client import RespClient
 from support.nodes.node import PATIENCE, Node
@@ -66,6 +67,8 @@ class OldContents:
             self.workloads.append(AllTypes(test, seed))
         if release >= "0.4.0":
             self.workloads.append(LaterFeatures(test, seed))
+        if release >= "0.6.0":
+            self.workloads.append(Documents(test, seed))
 
     def change(self, node: Node) -> None:
         for workload in self.workloads:

@@ -10,6 +10,7 @@ import time
 import unittest
 from collections.abc import Callable
 
+from documents import Documents
 from later_features import LaterFeatures
 from releases import PREVIOUS, install, released
 from support.clients.resp_client import RespClient, RespError
@@ -220,3 +221,16 @@ class WithLaterFeatures(WithAllTypes):
         super().go_on()
         self.features.change(self.nodes[0])
         self.features.check(*self.nodes)
+
+
+class WithDocuments(WithLaterFeatures):
+    """Also with JSON documents, a search index and a sparse hash."""
+
+    def begin(self, nodes):
+        self.documents = Documents(self, SEED)
+        super().begin(nodes)
+
+    def go_on(self):
+        super().go_on()
+        self.documents.change(self.nodes[0])
+        self.documents.check(*self.nodes)

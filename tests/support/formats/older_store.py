@@ -74,14 +74,22 @@ def start_upgraded_cluster(cluster):
 
 
 def make_floor_store(node):
-    """Call before the first start. The store, or a cluster of such stores, gets
-    only the rules of the floor, as if 0.5.0 had created it."""
+    """Call before the first start. The store gets only the rules of the floor,
+    as if 0.5.0 had created it."""
     flags, node.flags = node.flags, []
     node.start().end_clean()
     node.flags = flags
     for path in glob.glob(node.inside(node.data) + "/created-by-*"):
         os.remove(path)
     return node
+
+
+def start_floor_cluster(cluster):
+    """Replaces `cluster.start()`, like make_floor_store()."""
+    for node in cluster.nodes:
+        make_floor_store(node)
+    cluster.start().wait_for_floor()
+    return cluster
 
 
 def start_older_cluster(cluster, release=BEFORE_FLOOR):
