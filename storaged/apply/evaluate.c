@@ -15,6 +15,7 @@
 #include "storaged/apply/evaluate_private.h"
 #include "storaged/apply/held_value.h"
 #include "storaged/apply/ownership.h"
+#include "storaged/apply/write_limits.h"
 #include "storaged/apply/write_set.h"
 
 /* More than a group's head and failure take, old values not included. */
@@ -76,36 +77,17 @@ evaluate_end(const struct apply_store *store, const struct batch *batch,
 				   : store->keep(store->context, batch, err);
 }
 
-/* Completes the reply, and gives the writes to the store. */
+/* Fills the write set and the reply, and changes nothing in the store. */
 static enum status
-finish_batch(struct state *state, struct error *err)
-{
-	const struct evaluation *evaluation = state->evaluation;
-	const struct apply_store *store = evaluation->store;
-	const struct apply_need need =
-	    write_set_finish(evaluation->writes, store->hold == NULL);
-
-	if (evaluation->expansion_bytes != NULL)
-		*evaluation->expansion_bytes = state->expansion.bytes;
-	(void)reply_builder_finish(&state->reply);
-	if (evaluate_end(store, evaluation->batch, &need, err) != STATUS_OK)
-		return err->code;
-	if (store->hold != NULL)
-		held_values_emit(evaluation->writes, store);
-	else
-		write_set_emit(evaluation->writes, store);
-	return STATUS_OK;
-}
-
-enum status
-evaluate_reading(const struct evaluation *evaluation, struct buffer *reply,
-    struct error *err)
+evaluate_batch(const struct evaluation *evaluation, bool is_strict,
+    struct buffer *reply, struct apply_need *need, struct error *err)
 {
 	const struct batch *batch = evaluation->batch;
 	const struct apply_store *store = evaluation->store;
 	struct look_ahead ahead;
 	struct state state = {
 	    .evaluation = evaluation,
+	    .expansion.is_strict = is_strict,
 	    .ahead = &ahead,
 	    .memory = write_set_scratch(evaluation->writes),
 	    .sequence = evaluation->first_sequence + 1,
@@ -128,11 +110,40 @@ evaluate_reading(const struct evaluation *evaluation, struct buffer *reply,
 	arena_clear(state.memory);
 	arena_deinit(&state.taken.memory);
 	buffer_deinit(&state.taken.spare);
+	if (status != STATUS_OK)
+		return status;
+	*need = write_set_finish(evaluation->writes, store->hold == NULL);
+	if (evaluation->expansion_bytes != NULL)
+		*evaluation->expansion_bytes = state.expansion.bytes;
+	(void)reply_builder_finish(&state.reply);
+	return STATUS_OK;
+}
+
+enum status
+evaluate_reading(const struct evaluation *evaluation, struct buffer *reply,
+    struct error *err)
+{
+	const struct apply_store *store = evaluation->store;
+	struct apply_need need;
+	enum status status =
+	    evaluate_batch(evaluation, false, reply, &need, err);
+
+	/* An overlay has no memtable. Its commit is checked when it is applied. */
+	if (status == STATUS_OK && store->hold == NULL &&
+	    UNLIKELY(!write_limits_admit(evaluation->writes, &need))) {
+		*evaluation->was_strict = true;
+		buffer_clear(reply, SIZE_MAX);
+		status = evaluate_batch(evaluation, true, reply, &need, err);
+	}
 	if (status == STATUS_OK)
-		status = finish_batch(&state, err);
-	/* The held values must not show the edits. */
-	if (status != STATUS_OK && store->hold != NULL)
+		status = evaluate_end(store, evaluation->batch, &need, err);
+	/* After a failure, the held values must not show the edits. */
+	if (store->hold != NULL && status != STATUS_OK)
 		write_set_undo(evaluation->writes);
+	else if (store->hold != NULL)
+		held_values_emit(evaluation->writes, store);
+	else if (status == STATUS_OK)
+		write_set_emit(evaluation->writes, store);
 	return status;
 }
 
@@ -318,6 +329,15 @@ is_owned(struct state *state, struct step *step, enum group_result *result)
 	return step_is_owned(step, result);
 }
 
+/* The first group of a batch would get no further in the next batch. */
+static enum group_result
+unless_first(const struct state *state, enum group_result result)
+{
+	return result == GROUP_REPLY_FULL && state->reply.answered_count == 0
+	    ? GROUP_TOO_LARGE
+	    : result;
+}
+
 /* Takes one command of a group; *result is APPLIED if it went well. */
 static enum status
 take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
@@ -363,6 +383,8 @@ take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
 	}
 	if (step_evaluate(step, result, err) != STATUS_OK)
 		return err->code;
+	if (UNLIKELY(state->expansion.is_strict) && *result == GROUP_APPLIED)
+		*result = unless_first(state, write_limits_check_step(step));
 	/* Who asked may go on in the store, as that was behind the command. */
 	if (command_is_read(&step->command))
 		write_set_keep(state->evaluation->writes);
@@ -695,7 +717,8 @@ evaluate_groups(struct state *state, struct error *err)
 	bool may_join = (batch->features & FEATURE_APPLY_V2) != 0;
 	/* A store that holds values commits the write set itself. */
 	bool may_defer = state->evaluation->is_apply_v3 &&
-	    state->evaluation->store->hold == NULL;
+	    state->evaluation->store->hold == NULL &&
+	    !state->expansion.is_strict;
 	struct batch_cursor cursor = batch_cursor_at_start(batch);
 	struct failure failure = {0};
 	enum status status = STATUS_OK;

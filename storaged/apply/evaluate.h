@@ -27,8 +27,8 @@ evaluate_end(const struct apply_store *store, const struct batch *batch,
 
 /*
  * Evaluates a batch of which some command reads the store, writes what it does
- * to the store and appends its reply to `reply`. On failure nothing has been
- * written.
+ * to the store and its reply to `reply`, which is empty. On failure nothing has
+ * been written.
  */
 enum status evaluate_reading(const struct evaluation *evaluation,
     struct buffer *reply, struct error *err) MUST_CHECK;

@@ -10,6 +10,7 @@
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_nodes.h"
 #include "storaged/apply/part_prefetch.h"
+#include "storaged/apply/write_limits.h"
 
 /* The most bucket splits that a command may add to separate large elements. */
 #define SPLITS_MAX 4096u
@@ -154,6 +155,21 @@ large_buckets_double(struct bucket_change *change, struct error *err)
 
 	for (uint32_t i = change->large.buckets; i > 0; i--) {
 		change->splits++;
+		if (halve(change, err) != STATUS_OK)
+			return err->code;
+		arena_rewind(change->step->memory, &mark);
+	}
+	return STATUS_OK;
+}
+
+enum status
+large_buckets_separate(struct bucket_change *change, struct error *err)
+{
+	const struct arena_mark mark = arena_mark(change->step->memory);
+
+	for (; change->splits < SPLITS_MAX &&
+	     write_limits_find_oversize(change->step);
+	     change->splits++) {
 		if (halve(change, err) != STATUS_OK)
 			return err->code;
 		arena_rewind(change->step->memory, &mark);

@@ -87,6 +87,13 @@ bool large_buckets_are_full(
 enum status large_buckets_double(
     struct bucket_change *change, struct error *err) MUST_CHECK;
 
+/*
+ * Splits buckets until none that the command has written is too large, or until
+ * the command may split no more.
+ */
+enum status large_buckets_separate(
+    struct bucket_change *change, struct error *err) MUST_CHECK;
+
 /* Makes the bucket at large_sparse_end() sparse. *size is what it had. */
 enum status large_buckets_scatter(
     struct bucket_change *change, size_t *size, struct error *err) MUST_CHECK;

@@ -342,6 +342,10 @@ member_scores_write(struct ordered *value, const struct member_scores *scores,
 	if ((value->was_large ? write_buckets(value, &hash, scores, err)
 			      : make(value, &hash, err)) != STATUS_OK)
 		return err->code;
+	if (UNLIKELY(value->step->expansion->is_strict) &&
+	    value->result == GROUP_APPLIED &&
+	    large_buckets_separate(&hash, err) != STATUS_OK)
+		return err->code;
 	value->large.seed = hash.large.seed;
 	value->large.buckets = hash.large.buckets;
 	return STATUS_OK;

@@ -8,7 +8,7 @@ $(call library,storaged/apply,\
     bucket_merge.c large_nodes.c node_pool.c open_head.c part_prefetch.c \
     held_value.c inline_value.c move_apply.c move_entries.c move_piece.c ownership.c \
     bucket_search.c sparse_hash.c step_ownership.c \
-    undo_log.c store_format.c stream_value.c write_set.c writers.c,\
+    undo_log.c store_format.c stream_value.c write_limits.c write_set.c writers.c,\
     common/base common/codec common/types common/command common/shard common/lsm/record,)
 $(call unit_tests,storaged/apply,\
     test_chunked_value test_deferred_edits test_group_references \
@@ -18,4 +18,5 @@ $(call unit_tests,storaged/apply,\
     test_sorted_set_value test_store_format test_streams \
     test_timed_hash test_transactions test_types test_write_set \
     test_writers,tests/support/apply)
-$(call unit_tests,storaged/apply,test_sparse_hash,tests/support/memory)
+$(call unit_tests,storaged/apply,test_sparse_hash test_write_limits,\
+    tests/support/memory)

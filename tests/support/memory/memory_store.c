@@ -73,6 +73,7 @@ set(struct memory_store *store, const struct entry *entry)
 {
 	size_t place = place_of(store, entry->key);
 
+	CHECK(entry->value.size <= VALUE_BYTES_MAX);
 	if (is_at(store, place, entry->key)) {
 		if (entry->kind == ENTRY_TOMBSTONE) {
 			remove_at(store, place);
