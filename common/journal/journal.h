@@ -15,7 +15,7 @@
  *             journal_open() has read is durable when it returns.
  * Failure     After a failed write or sync nothing is known of that segment:
  *             every later call returns that first error again and touches no
- *             file. Opening anew writes what is readable to a fresh file.
+ *             file. Opening anew writes what is readable again.
  *             Only that there is no space for another segment is no such
  *             failure: journal_append() says NO_SPACE, and nothing changed.
  * Ownership   The journal owns the files "*.log", "*.next", "*.spare", "*.new"
@@ -44,8 +44,9 @@ struct journal_spare;
 /*
  * Reads the journal, or begins one in an empty folder, gives each record
  * whose last sequence is above `after_sequence` to `on_record`, in order, and
- * returns a journal that continues behind the last one; its tail is a fresh
- * file, synced. Damage in what is not above `after_sequence` is ignored.
+ * returns a journal that continues behind the last one; its tail is synced.
+ * Only a new journal needs free space. Damage in what is not above
+ * `after_sequence` is ignored.
  * STATUS_CORRUPT, with file and offset, when a record above it is missing
  * that was once durable; STATUS_VERSION for a newer format.
  */

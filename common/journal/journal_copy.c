@@ -32,6 +32,8 @@ struct journal_copy {
 	ino_t inode;
 	struct file *target; /* owned */
 	uint64_t end; /* of what is copied and on disk */
+	uint64_t last_offset; /* of the last copied record; 0: none */
+	uint64_t last_checksum;
 	uint64_t told_before; /* the last missing_before */
 };
 
@@ -196,6 +198,7 @@ begin(struct journal_copy *copy, const struct source *source, struct error *err)
 	    (struct journal_base){source->seed, source->header.first_sequence};
 	copy->inode = source->inode;
 	copy->end = 0;
+	copy->last_offset = 0;
 	return STATUS_OK;
 }
 
@@ -214,6 +217,8 @@ find_end(struct journal_copy *copy, struct file *file, uint64_t *end,
 		status = journal_reader_at(&reader, *end, &found, err);
 		if (status != STATUS_OK || found.place != JOURNAL_PLACE_INTACT)
 			break;
+		copy->last_offset = *end;
+		copy->last_checksum = found.record.payload_checksum;
 		*end += journal_record_bytes(&found.record);
 	}
 	journal_reader_deinit(&reader);
@@ -250,6 +255,24 @@ is_removed(const struct journal_copy *copy)
 	    info.st_nlink == 0;
 }
 
+/* On a full disk, recovery drops lost records without replacing the file. */
+static bool
+has_last_record(const struct journal_copy *copy, struct file *file)
+{
+	uint8_t bytes[JOURNAL_RECORD_HEADER_BYTES_MAX];
+	struct journal_record_header record;
+	struct error ignored;
+	size_t got;
+
+	if (copy->last_offset == 0)
+		return true;
+	return file_read_at(file, copy->last_offset, bytes, sizeof(bytes), &got,
+		   &ignored) == STATUS_OK &&
+	    journal_record_header_decode(slice_of(bytes, got), &copy->base,
+		copy->last_offset, &record) &&
+	    record.payload_checksum == copy->last_checksum;
+}
+
 /* After a failure the state of the copy is unknown, so it is recreated. */
 static enum status
 copy_records(struct journal_copy *copy, const struct source *source,
@@ -259,7 +282,7 @@ copy_records(struct journal_copy *copy, const struct source *source,
 
 	if (copy->number != source->header.number ||
 	    copy->inode != source->inode || copy->base.seed != source->seed ||
-	    is_removed(copy))
+	    is_removed(copy) || !has_last_record(copy, source->file))
 		if (begin(copy, source, err) != STATUS_OK)
 			return err->code;
 	if (find_end(copy, source->file, &end, err) == STATUS_OK &&

@@ -14,7 +14,7 @@
  * been, since nothing in it was promised to outlive a power cut.
  * What is read of the last segment, and of the next, goes to one fresh file:
  * after a failed sync the kernel shows bytes that are not on disk and calls
- * them clean.
+ * them clean. On a full disk they are rewritten in place (journal_resume.h).
  */
 #include "common/journal/journal_recovery.h"
 
@@ -28,7 +28,9 @@
 #include "common/journal/journal_directory.h"
 #include "common/journal/journal_kept.h"
 #include "common/journal/journal_reader.h"
+#include "common/journal/journal_resume.h"
 #include "common/os/file.h"
+#include "common/os/file_rewrite.h"
 #include "common/store/store_files.h"
 
 struct recovery {
@@ -42,6 +44,9 @@ struct recovery {
 	size_t start; /* the first file that is needed */
 	const struct journal_file *tail; /* the last one with a header */
 	uint64_t expected; /* the next sequence */
+	struct file *fresh; /* for the tail; owned until that is begun */
+	bool is_in_place; /* there was no space for that file */
+	struct journal_end end;
 	/* Of the file being read: */
 	const struct journal_file *file;
 	char path[PATH_BYTES_MAX];
@@ -69,30 +74,58 @@ tail_bytes(const struct recovery *recovery)
 	return u64_max(size, recovery->options->segment_bytes);
 }
 
-/* Opens a fresh file for the tail, under a passing name. */
+static uint64_t
+tail_number(const struct recovery *recovery)
+{
+	return recovery->tail == NULL ? 1 : recovery->tail->number;
+}
+
+/*
+ * Creates a fresh file for the tail, under a temporary name, or decides to do
+ * without. This precedes the replay, which reports the records' positions.
+ */
 static enum status
-begin_tail(
-    struct recovery *recovery, uint64_t first_sequence, struct error *err)
+reserve_tail(struct recovery *recovery, struct error *err)
+{
+	const struct journal_options *options = recovery->options;
+	char name[PATH_BYTES_MAX];
+	char path[PATH_BYTES_MAX + 4];
+	enum status status;
+
+	store_file_path(
+	    name, options->directory, STORE_SEGMENT, tail_number(recovery));
+	snprintf(path, sizeof(path), "%s.new", name);
+	status = file_create(options->fs, path, &recovery->fresh, err);
+	if (status == STATUS_OK)
+		status =
+		    file_reserve(recovery->fresh, tail_bytes(recovery), err);
+	if (status == STATUS_OK)
+		return journal_directory_clear(
+		    options, STORE_SEGMENT_SPARE, err);
+	if (status != STATUS_NO_SPACE || recovery->tail == NULL)
+		return status;
+	file_close(recovery->fresh);
+	recovery->fresh = NULL;
+	recovery->is_in_place = true;
+	return path_remove(options->fs, path, err);
+}
+
+static void
+begin_tail(struct recovery *recovery, uint64_t first_sequence)
 {
 	const struct journal_options *options = recovery->options;
 	struct journal_segment_header header = {
 	    .version = JOURNAL_FORMAT_VERSION,
 	    .shard = options->shard,
-	    .number = recovery->tail == NULL ? 1 : recovery->tail->number,
+	    .number = tail_number(recovery),
 	    .first_sequence = first_sequence,
 	    .size_bytes = tail_bytes(recovery),
 	};
-	char name[PATH_BYTES_MAX];
-	char path[PATH_BYTES_MAX + 4];
-	struct file *file;
 
 	memcpy(header.store_id, options->store_id, sizeof(header.store_id));
-	store_file_path(name, options->directory, STORE_SEGMENT, header.number);
-	snprintf(path, sizeof(path), "%s.new", name);
-	if (file_create(options->fs, path, &file, err) != STATUS_OK)
-		return err->code;
-	journal_writer_begin(&recovery->recovered->tail, file, &header);
-	return STATUS_OK;
+	journal_writer_begin(
+	    &recovery->recovered->tail, recovery->fresh, &header);
+	recovery->fresh = NULL;
 }
 
 /*
@@ -106,10 +139,8 @@ keep(struct recovery *recovery, const struct journal_found *found,
 {
 	struct journal_writer *tail = &recovery->recovered->tail;
 
-	if (tail->file == NULL &&
-	    begin_tail(recovery, found->record.first_sequence, err) !=
-		STATUS_OK)
-		return err->code;
+	if (tail->file == NULL)
+		begin_tail(recovery, found->record.first_sequence);
 	/* Its header gets shorter, if anything: nothing before is unsynced. */
 	if (journal_record_bytes(&found->record) > journal_writer_room(tail))
 		return lost(recovery->path, found->offset,
@@ -129,7 +160,8 @@ take(struct recovery *recovery, const struct journal_found *found,
 {
 	struct journal_recovery *report = recovery->report;
 	uint64_t last = journal_record_last(&found->record);
-	bool is_kept = recovery->is_tail && recovery->recovered != NULL;
+	bool is_kept = recovery->is_tail && recovery->recovered != NULL &&
+	    !recovery->is_in_place;
 
 	recovery->expected = last + 1;
 	if (last <= recovery->after_sequence) {
@@ -257,13 +289,16 @@ read_records(
 {
 	uint64_t offset = JOURNAL_SEGMENT_HEADER_BYTES;
 
-	for (;;) {
+	recovery->end = (struct journal_end){.file = recovery->file};
+	memcpy(recovery->end.path, recovery->path, sizeof(recovery->path));
+	for (;; recovery->end.has_damage = true) {
 		struct journal_found found;
 		uint64_t stop;
 
 		if (read_run(recovery, reader, &found, &offset, err) !=
 		    STATUS_OK)
 			return err->code;
+		recovery->end.offset = offset;
 		if (next_follows_on(recovery))
 			return STATUS_OK;
 		stop = offset;
@@ -457,6 +492,13 @@ add_segment(struct recovery *recovery)
 static enum status
 read_next(struct recovery *recovery, struct error *err)
 {
+	/* The two files cannot be joined, so each becomes a segment. */
+	if (recovery->is_in_place) {
+		if (file_rewrite(recovery->options->fs, recovery->path,
+			recovery->end.offset, err) != STATUS_OK)
+			return err->code;
+		add_segment(recovery);
+	}
 	recovery->file = &recovery->directory.next;
 	store_file_path(recovery->path, recovery->options->directory,
 	    STORE_SEGMENT_NEXT, recovery->file->number);
@@ -473,6 +515,9 @@ read_all(struct recovery *recovery, struct error *err)
 	if (find_start(recovery, &tail, err) != STATUS_OK)
 		return err->code;
 	recovery->tail = &directory->files[tail];
+	if (recovery->recovered != NULL &&
+	    reserve_tail(recovery, err) != STATUS_OK)
+		return err->code;
 	recovery->expected =
 	    directory->files[recovery->start].header.first_sequence;
 	for (size_t i = recovery->start; i <= tail; i++) {
@@ -515,6 +560,22 @@ fill_tail(struct journal_writer *tail, const struct journal_options *options,
 	    : journal_writer_fill(tail, err);
 }
 
+static enum status
+sync_tail(struct recovery *recovery, struct error *err)
+{
+	const struct journal_options *options = recovery->options;
+	struct journal_writer *tail = &recovery->recovered->tail;
+
+	if (recovery->is_in_place)
+		return journal_resume(options, &recovery->end, tail, err);
+	if (tail->file == NULL)
+		begin_tail(recovery, recovery->expected);
+	if (journal_writer_flush(tail, err) != STATUS_OK ||
+	    fill_tail(tail, options, err) != STATUS_OK)
+		return err->code;
+	return journal_writer_sync(tail, err);
+}
+
 /*
  * Makes the fresh tail the real one, durably. What stood in a file with a
  * passing name is in it: that goes only then, and for good.
@@ -526,16 +587,13 @@ finish_tail(struct recovery *recovery, struct error *err)
 	struct journal_writer *tail = &recovery->recovered->tail;
 	char path[PATH_BYTES_MAX];
 
-	if (tail->file == NULL &&
-	    begin_tail(recovery, recovery->expected, err) != STATUS_OK)
+	if (sync_tail(recovery, err) != STATUS_OK)
 		return err->code;
 	store_file_path(
 	    path, options->directory, STORE_SEGMENT, tail->header.number);
-	if (journal_writer_flush(tail, err) != STATUS_OK ||
-	    fill_tail(tail, options, err) != STATUS_OK ||
-	    journal_writer_sync(tail, err) != STATUS_OK ||
-	    path_rename(options->fs, file_path(tail->file), path, err) !=
-		STATUS_OK ||
+	if ((strcmp(file_path(tail->file), path) != 0 &&
+		path_rename(options->fs, file_path(tail->file), path, err) !=
+		    STATUS_OK) ||
 	    journal_directory_clear(options, STORE_SEGMENT_NEXT, err) !=
 		STATUS_OK ||
 	    directory_sync(options->fs, options->directory, err) != STATUS_OK)
@@ -547,17 +605,26 @@ finish_tail(struct recovery *recovery, struct error *err)
 	return STATUS_OK;
 }
 
-/* Removes segments by their place among the files. */
+/* Removes segments by their index. On a full disk they become spares. */
 static enum status
 remove_segments(
     struct recovery *recovery, size_t first, size_t end, struct error *err)
 {
+	const struct journal_options *options = recovery->options;
+	char spare[PATH_BYTES_MAX];
 	char path[PATH_BYTES_MAX];
 
 	for (size_t i = first; i < end; i++) {
-		store_file_path(path, recovery->options->directory,
-		    STORE_SEGMENT, recovery->directory.files[i].number);
-		if (path_remove(recovery->options->fs, path, err) != STATUS_OK)
+		uint64_t number = recovery->directory.files[i].number;
+
+		store_file_path(
+		    path, options->directory, STORE_SEGMENT, number);
+		store_file_path(
+		    spare, options->directory, STORE_SEGMENT_SPARE, number);
+		if ((!recovery->is_in_place ||
+			path_rename(options->fs, path, spare, err) !=
+			    STATUS_OK) &&
+		    path_remove(options->fs, path, err) != STATUS_OK)
 			return err->code;
 	}
 	return STATUS_OK;
@@ -584,10 +651,8 @@ give_up_segments(struct recovery *recovery, struct error *err)
 static enum status
 remove_leftovers(const struct journal_options *options, struct error *err)
 {
-	if (journal_directory_clear(options, STORE_SEGMENT_SPARE, err) !=
-		STATUS_OK ||
-	    journal_directory_clear(options, STORE_SEGMENT_NEW, err) !=
-		STATUS_OK)
+	if (journal_directory_clear(options, STORE_SEGMENT_NEW, err) !=
+	    STATUS_OK)
 		return err->code;
 	return options->kept_bytes_max > 0
 	    ? STATUS_OK
@@ -601,18 +666,6 @@ behind_tail(const struct recovery *recovery)
 	return recovery->file == NULL
 	    ? 0
 	    : (size_t)(recovery->file - recovery->directory.files) + 1;
-}
-
-/* A tail that found no space keeps none from others until the next try. */
-static void
-drop_tail(const struct recovery *recovery)
-{
-	const struct file *file = recovery->recovered->tail.file;
-	struct error ignored;
-
-	if (file != NULL)
-		(void)!path_remove(
-		    recovery->options->fs, file_path(file), &ignored);
 }
 
 enum status
@@ -635,14 +688,12 @@ journal_recover(const struct journal_options *options, uint64_t after_sequence,
 	status = journal_directory_read(&recovery.directory, options, err);
 	if (status == STATUS_OK)
 		status = check_missing(&recovery, err);
-	/*
-	 * Spares and what was never finished, before the fresh tail is begun:
-	 * on a full disk that is the space for it.
-	 */
 	if (status == STATUS_OK)
 		status = remove_leftovers(options, err);
-	if (status == STATUS_OK && recovery.directory.file_count > 0)
-		status = read_all(&recovery, err);
+	if (status == STATUS_OK)
+		status = recovery.directory.file_count > 0
+		    ? read_all(&recovery, err)
+		    : reserve_tail(&recovery, err);
 	if (status == STATUS_OK)
 		status = give_up_segments(&recovery, err);
 	/*
@@ -657,8 +708,13 @@ journal_recover(const struct journal_options *options, uint64_t after_sequence,
 		recovery.expected = after_sequence + 1;
 	if (status == STATUS_OK)
 		status = finish_tail(&recovery, err);
-	if (status == STATUS_NO_SPACE)
-		drop_tail(&recovery);
+	if (status == STATUS_OK && recovery.is_in_place)
+		status = journal_resume_spare(options, recovered->spare, err);
+	file_close(recovery.fresh);
+	/* An unfinished tail must not hold space until the next attempt. */
+	if (status == STATUS_NO_SPACE || recovery.fresh != NULL)
+		(void)!journal_directory_clear(
+		    options, STORE_SEGMENT_NEW, &(struct error){0});
 	recovered->last_sequence = recovery.expected - 1;
 	recovered->synced = recovery.directory.synced;
 	journal_directory_deinit(&recovery.directory);

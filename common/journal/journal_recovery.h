@@ -27,6 +27,7 @@ struct journal_recovered {
 	uint64_t last_sequence;
 	uint64_t synced; /* as struct journal_directory has it */
 	struct journal_writer tail; /* durable, with room or full */
+	char spare[PATH_BYTES_MAX]; /* a zeroed segment file; or empty */
 };
 
 /* As journal_open(); the caller frees what is in *recovered, in any case. */

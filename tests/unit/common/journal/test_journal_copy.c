@@ -1,5 +1,6 @@
 #include "common/journal/journal_copy.h"
 
+#include <errno.h>
 #include <unistd.h>
 
 #include "common/journal/journal_kept.h"
@@ -134,6 +135,34 @@ segments_that_are_given_up_wait_to_be_copied(void)
 		    path, sizeof(path), "%.900s/%016x.kept", copies.journal, i);
 		CU_ASSERT_FALSE(path_exists(path));
 	}
+	copies_deinit(&copies);
+}
+
+static int
+refuse_space(struct file_system *fs, int fd, off_t size)
+{
+	errno = ENOSPC;
+	return -1;
+}
+
+static void
+records_that_recovery_drops_in_place_leave_the_copy(void)
+{
+	struct file_system full = *file_system_real();
+	struct copies copies;
+	off_t last;
+
+	full.reserve = refuse_space;
+	copies_init(&copies, 1 << 20);
+	journal_fixture_fill(&copies.fixture, 3);
+	copies_run(&copies);
+	last = journal_last_position(copies.fixture.journal).offset;
+	CHECK(truncate(journal_fixture_segment(copies.journal, 1), last) == 0);
+	copies.fixture.options.fs = &full;
+	reopen(&copies, 0);
+	copies_run(&copies);
+	CU_ASSERT_EQUAL(copies_read(&copies),
+	    journal_last_sequence(copies.fixture.journal));
 	copies_deinit(&copies);
 }
 
@@ -399,6 +428,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(each_step_copies_what_was_written_since),
 	    SUITE_CASE(segments_that_are_given_up_wait_to_be_copied),
+	    SUITE_CASE(records_that_recovery_drops_in_place_leave_the_copy),
 	    SUITE_CASE(another_copier_goes_on),
 	    SUITE_CASE(a_tail_that_was_lost_is_copied_anew),
 	    SUITE_CASE(a_power_cut_at_every_call_leaves_no_gap),

@@ -527,6 +527,168 @@ name_behind_the_tail_does_not_come_back(void)
 	crash_deinit(&crash);
 }
 
+static int
+refuse_space(struct file_system *fs, int fd, off_t size)
+{
+	errno = ENOSPC;
+	return -1;
+}
+
+/* Creates the journal. No later opening has space for a copy of its tail. */
+static void
+crash_init_full(struct crash *crash, bool sync, bool mapped)
+{
+	crash_init(crash, sync);
+	crash->f.options.mapped = mapped;
+	ASSERT_OK(open_and_note(crash), &crash->f.err);
+	journal_fixture_close(&crash->f);
+	crash->f.options.fs->reserve = refuse_space;
+}
+
+/* Like cut_recovery(), on a full disk, and with commits after it. */
+static void
+cut_resumption(
+    const struct crash *before, const char *folder, const struct mark *promise)
+{
+	struct crash crash = {.fault = fault_file_system_create(folder),
+	    .durable = promise->durable,
+	    .released = promise->released};
+	struct journal_fixture *f = &crash.f;
+	struct journal_recovery report;
+
+	scratch_init(&crash.scratch);
+	journal_fixture_init(f, fault_file_system_table(crash.fault), folder);
+	f->options.mapped = before->f.options.mapped;
+	f->options.fs->reserve = refuse_space;
+	mark(&crash);
+	ASSERT_OK(open_and_note(&crash), &f->err);
+	CU_ASSERT_TRUE(crash.durable >= promise->durable);
+	/* Nothing of a torn write is left. */
+	f->first = 0;
+	ASSERT_OK(journal_read(&f->options, crash.released,
+		      journal_fixture_on_record, f, &report, &f->err),
+	    &f->err);
+	CU_ASSERT_FALSE(report.torn);
+	ASSERT_OK(commit_some(&crash, 7, true), &f->err);
+	for (uint64_t calls = 1; calls <= fault_file_system_calls(crash.fault);
+	     calls++) {
+		if (fault_file_system_call_matters(crash.fault, calls - 1))
+			check_outcome(file_system_real(),
+			    cut(&crash, crash.fault, calls,
+				suite_seed() + calls),
+			    crash.released, mark_at(&crash, calls)->durable);
+	}
+	crash_deinit(&crash);
+}
+
+static void
+power_cuts_before_and_after_opening_on_a_full_disk_lose_nothing(void)
+{
+	for (int mapped = 0; mapped <= 1; mapped++) {
+		struct crash crash;
+
+		crash_init_full(&crash, !mapped, mapped);
+		ASSERT_OK(live(&crash), &crash.f.err);
+		for (uint64_t calls = crash.marks[0].calls + suite_seed() % 7;
+		     calls <= fault_file_system_calls(crash.fault);
+		     calls += 7) {
+			char folder[PATH_BYTES_MAX];
+
+			snprintf(folder, sizeof(folder), "%s",
+			    cut(&crash, crash.fault, calls,
+				suite_seed() + calls));
+			cut_resumption(&crash, folder, mark_at(&crash, calls));
+		}
+		crash_deinit(&crash);
+	}
+}
+
+static void
+opening_on_a_full_disk_writes_the_pages_of_a_failed_sync(void)
+{
+	struct crash crash;
+
+	crash_init(&crash, true);
+	crash.f.options.segment_bytes = 65536;
+	ASSERT_OK(open_and_note(&crash), &crash.f.err);
+	fault_file_system_fail(crash.fault,
+	    fault_file_system_calls(crash.fault) + 1, FAULT_ERROR, EIO);
+	CU_ASSERT_EQUAL(commit_some(&crash, 81, true), STATUS_UNSYNCED);
+	fault_file_system_heal(crash.fault);
+	journal_fixture_close(&crash.f);
+	crash.f.options.fs->reserve = refuse_space;
+	ASSERT_OK(open_and_note(&crash), &crash.f.err);
+	CU_ASSERT_EQUAL(crash.f.recovery.record_count, 81);
+	check_cuts_now(&crash);
+	crash_deinit(&crash);
+}
+
+static void
+opening_on_a_full_disk_keeps_a_segment_begun_ahead_and_a_spare(void)
+{
+	char next[PATH_BYTES_MAX];
+	struct crash crash;
+	uint64_t accepted;
+
+	crash_init_full(&crash, false, true);
+	ASSERT_OK(open_and_note(&crash), &crash.f.err);
+	while (journal_segment_count(crash.f.journal) == 1)
+		ASSERT_OK(commit_some(&crash, 1, false), &crash.f.err);
+	ASSERT_OK(give_spare(&crash), &crash.f.err);
+	accepted = crash.accepted;
+	journal_fixture_close(&crash.f);
+	store_file_path(next, crash.root, STORE_SEGMENT_NEXT, 2);
+	ASSERT_OK(
+	    path_rename(crash.f.options.fs,
+		journal_fixture_segment(crash.root, 2), next, &crash.f.err),
+	    &crash.f.err);
+	crash.f.options.fs->allocate = refuse_space;
+	ASSERT_OK(open_and_note(&crash), &crash.f.err);
+	CU_ASSERT_EQUAL(crash.durable, accepted);
+	check_cuts_now(&crash);
+	while (commit_some(&crash, 1, true) == STATUS_OK)
+		continue;
+	CU_ASSERT_EQUAL(crash.f.err.code, STATUS_NO_SPACE);
+	CU_ASSERT_EQUAL(journal_segment_count(crash.f.journal), 3);
+	check_cuts_now(&crash);
+	crash_deinit(&crash);
+}
+
+static ssize_t
+write_first_page_only(struct file_system *fs, int fd, const void *bytes,
+    size_t size, off_t offset)
+{
+	return (size_t)offset + size > JOURNAL_PAGE_BYTES
+	    ? refuse_space(fs, fd, offset)
+	    : file_system_real()->pwrite(fs, fd, bytes, size, offset);
+}
+
+static void
+sparse_tail_on_a_full_disk_refuses_appends_until_there_is_space(void)
+{
+	struct file_system fs = *file_system_real();
+	struct journal_fixture f;
+	struct scratch scratch;
+
+	scratch_init(&scratch);
+	journal_fixture_init(&f, &fs, scratch.path);
+	f.options.segment_bytes = 65536;
+	ASSERT_OK(journal_fixture_open(&f, 0), &f.err);
+	journal_fixture_fill(&f, 2);
+	journal_fixture_close(&f);
+	fs.reserve = fs.allocate = refuse_space;
+	fs.pwrite = write_first_page_only;
+	ASSERT_OK(journal_fixture_open(&f, 0), &f.err);
+	CU_ASSERT_EQUAL(journal_fixture_append(&f), STATUS_NO_SPACE);
+	fs = *file_system_real();
+	journal_fixture_fill(&f, 2);
+	journal_fixture_close(&f);
+	ASSERT_OK(journal_fixture_open(&f, 0), &f.err);
+	CU_ASSERT_EQUAL(f.recovery.record_count, 4);
+	journal_fixture_close(&f);
+	scratch_deinit(&scratch);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -542,6 +704,14 @@ main(int argc, char **argv)
 	    SUITE_CASE(released_journal_keeps_a_segment_that_begins_it),
 	    SUITE_CASE(poisoned_segment_is_never_used_again),
 	    SUITE_CASE(name_behind_the_tail_does_not_come_back),
+	    SUITE_CASE(
+		power_cuts_before_and_after_opening_on_a_full_disk_lose_nothing),
+	    SUITE_CASE(
+		opening_on_a_full_disk_writes_the_pages_of_a_failed_sync),
+	    SUITE_CASE(
+		opening_on_a_full_disk_keeps_a_segment_begun_ahead_and_a_spare),
+	    SUITE_CASE(
+		sparse_tail_on_a_full_disk_refuses_appends_until_there_is_space),
 	};
 
 	return suite_run(
