@@ -48,7 +48,7 @@ $(call test_program,model/test_engine_log,storaged tests/support/apply,\
 $(call test_program,model/test_snapshot_install,storaged tests/support/apply,\
     $(REPLICA_SUPPORT))
 $(call test_program,model/test_engine_log_cut,storaged tests/support/apply,\
-    $(REPLICA_SUPPORT))
+    $(REPLICA_SUPPORT) tests/support/disk/small_disk.c)
 CRASH_SUPPORT := tests/support/engine/crash_command.c tests/support/engine/crash_workload.c \
     $(ENGINE_SUPPORT)
 $(call test_program,model/test_power_cut,storaged,$(CRASH_SUPPORT))

@@ -10,6 +10,7 @@
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
 #include "common/os/file.h"
+#include "common/os/file_rewrite.h"
 #include "common/os/path.h"
 #include "common/store/store_files.h"
 #include "common/store/store_layout.h"
@@ -34,7 +35,7 @@ struct manifest {
 	char directory[PATH_BYTES_MAX];
 	uint8_t store_id[MANIFEST_STORE_ID_BYTES];
 	uint64_t number;
-	struct file *file; /* owned */
+	struct file *file; /* owned; NULL until the first renewal */
 	uint64_t size_bytes;
 	uint64_t reserved_bytes; /* the blocks that the file has for sure */
 	uint64_t first_bytes; /* the size with the whole catalog alone */
@@ -348,6 +349,7 @@ manifest_append(
 {
 	if (manifest->failure.code != STATUS_OK)
 		return error_copy(err, &manifest->failure);
+	CHECK(manifest_is_writable(manifest));
 	return append_record(manifest, edit, err);
 }
 
@@ -514,6 +516,19 @@ manifest_create(struct file_system *fs, const char *directory,
 	return status;
 }
 
+/* The last edit may be unsynced, and recovery is about to rely on it. */
+static enum status
+sync_current(const struct manifest *manifest, struct error *err)
+{
+	char path[PATH_BYTES_MAX];
+
+	store_file_path(
+	    path, manifest->directory, STORE_MANIFEST, manifest->number);
+	if (file_rewrite(manifest->fs, path, UINT64_MAX, err) != STATUS_OK)
+		return err->code;
+	return directory_sync(manifest->fs, manifest->directory, err);
+}
+
 enum status
 manifest_open(struct file_system *fs, const char *directory,
     const uint8_t *store_id, struct catalog *catalog, struct manifest **out,
@@ -529,12 +544,21 @@ manifest_open(struct file_system *fs, const char *directory,
 		return status;
 	manifest = manifest_new(fs, directory, store_id);
 	manifest->number = number;
-	if (manifest_renew(manifest, catalog, err) != STATUS_OK) {
+	status = manifest_renew(manifest, catalog, err);
+	if (status == STATUS_NO_SPACE && number != 0)
+		status = sync_current(manifest, err);
+	if (status != STATUS_OK) {
 		manifest_close(manifest);
 		return err->code;
 	}
 	*out = manifest;
 	return STATUS_OK;
+}
+
+bool
+manifest_is_writable(const struct manifest *manifest)
+{
+	return manifest->file != NULL;
 }
 
 bool

@@ -3,7 +3,7 @@
  *
  * A manifest file begins with the whole catalog as one edit and goes on with
  * the edits since; the file `current` names it and is switched by rename.
- * Opening a store always begins a new manifest, and a manifest that has grown
+ * Each incarnation writes to a new manifest, and a manifest that has grown
  * begins another. The bytes are specified in storaged/FORMAT.md.
  *
  * Durability  An edit is durable when manifest_append() has returned OK.
@@ -66,6 +66,12 @@ manifest_read_id(const char *path, uint8_t store_id[MANIFEST_STORE_ID_BYTES]);
 enum status manifest_create(struct file_system *fs, const char *directory,
     const uint8_t *store_id, uint64_t number, const struct catalog *catalog,
     struct error *err) MUST_CHECK;
+
+/*
+ * Returns false if manifest_open() had no space for a new manifest. Nothing may
+ * then be appended until manifest_renew() has succeeded.
+ */
+bool manifest_is_writable(const struct manifest *manifest);
 
 /* Makes `edit` durable; the caller performs it on the catalog afterwards. */
 enum status manifest_append(struct manifest *manifest, const struct edit *edit,

@@ -44,7 +44,7 @@ struct disk_space {
 	struct space_limits limits;
 	enum space_state state;
 	uint64_t hard_ms; /* since when only the hard limit is left; else 0 */
-	struct file *reserve; /* owned */
+	struct file *reserve; /* owned; NULL while it cannot be created */
 	uint64_t held_bytes; /* by it */
 	uint64_t free_bytes; /* the reserve not among them */
 	struct disk_demand demand; /* at the last look */
@@ -144,6 +144,8 @@ resize_reserve(struct disk_space *space, uint64_t bytes, struct error *err)
 	enum status status = STATUS_OK;
 	struct error more;
 
+	if (space->reserve == NULL && open_reserve(space, err) != STATUS_OK)
+		return err->code;
 	if (bytes > before)
 		status = file_allocate(space->reserve, bytes, err);
 	/* Allocating may have got half of what it was to get. */
@@ -227,7 +229,9 @@ disk_space_open(const struct shard_config *config, struct disk_space **out,
 
 	*out = NULL;
 	space->config = config;
-	if (open_reserve(space, err) != STATUS_OK ||
+	/* An operator may have removed the file from a disk without inodes. */
+	if ((open_reserve(space, err) != STATUS_OK &&
+		err->code != STATUS_NO_SPACE) ||
 	    look(space, &now, err) != STATUS_OK) {
 		disk_space_close(space);
 		return err->code;

@@ -153,6 +153,8 @@ flush_job_run(
 	struct task *task = &flush->rewrite.task;
 
 	CHECK(!task->running);
+	if (tree_make_writable(flush->rewrite.tree, err) != STATUS_OK)
+		return err->code;
 	while (tree_frozen_count(flush->rewrite.tree) > 0) {
 		prepare(flush, hold);
 		task->begun_ns = clock_monotonic_ns(&clock_system);

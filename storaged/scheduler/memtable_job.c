@@ -25,6 +25,7 @@ memtable_job_init(struct memtable_job *job, const struct shard_config *config,
 	job->config = config;
 	job->tree = tree;
 	job->space = space;
+	job->opened_sequence = tree_catalog(tree)->recovery.sequence;
 	job->load.memtable_bytes = config->options.memtable_bytes;
 	job->load.grown_bytes = config->options.grown_memtable_bytes;
 	task_init(&job->task, group, "memtable", create_spare);
@@ -57,6 +58,18 @@ has_headroom(const struct memtable_job *job, size_t memtable_bytes)
 	    (int64_t)(memtable_bytes * HEADROOM_MEMTABLES);
 }
 
+/*
+ * On a full disk the memtables stay, so they must hold as much as those before
+ * the crash did, which may have been grown or large ones.
+ */
+static size_t
+choose_backlog_size(const struct memtable_job *job)
+{
+	return job->load.needs_large
+	    ? job->config->large_memtable_bytes
+	    : job->config->options.grown_memtable_bytes;
+}
+
 static size_t
 choose_size(const struct memtable_job *job)
 {
@@ -64,6 +77,10 @@ choose_size(const struct memtable_job *job)
 	size_t large = job->config->large_memtable_bytes;
 	size_t grown = options->grown_memtable_bytes;
 
+	/* After its node's restart, a replica replays its log while live. */
+	if (options->replicated && disk_space_is_full(job->space) &&
+	    tree_catalog(job->tree)->recovery.sequence == job->opened_sequence)
+		return choose_backlog_size(job);
 	if (job->load.needs_large && has_headroom(job, large))
 		return large;
 	return job->load.is_heavy && has_headroom(job, grown)
@@ -123,19 +140,11 @@ memtable_job_note_freeze(
 		    options->memtable_bytes);
 }
 
-/*
- * On a full disk the memtables stay, so they must hold as much as those before
- * the crash did, which may have been grown or large ones.
- */
 void
 memtable_job_plan_recovery(struct memtable_job *job, bool has_flushed)
 {
-	size_t bytes = job->load.needs_large
-	    ? job->config->large_memtable_bytes
-	    : job->config->options.grown_memtable_bytes;
-
-	tree_plan_memtables(
-	    job->tree, has_flushed ? choose_size(job) : bytes, 0);
+	tree_plan_memtables(job->tree,
+	    has_flushed ? choose_size(job) : choose_backlog_size(job), 0);
 }
 
 void

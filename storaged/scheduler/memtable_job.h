@@ -26,6 +26,7 @@ struct memtable_job {
 	struct tree *tree;
 	const struct disk_space *space;
 	struct write_load load;
+	uint64_t opened_sequence; /* the recovery point at the start */
 	struct memtable_writer *made; /* owned */
 };
 

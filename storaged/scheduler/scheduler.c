@@ -223,28 +223,30 @@ take_flush(struct scheduler *scheduler, struct error *err)
 	return STATUS_OK;
 }
 
-/*
- * No flush or compaction starts while the next view's file cannot be allocated,
- * because its result could not be published to readers.
- */
-static bool
-can_change_view(struct scheduler *scheduler)
+/* A flush or compaction needs space for the manifest and the next view. */
+static enum status
+prepare_change(struct scheduler *scheduler, bool *can_change, struct error *err)
 {
-	bool could = scheduler->view_trouble[0] == '\0';
-	struct error err;
+	char *trouble = scheduler->view_trouble;
+	bool could = trouble[0] == '\0';
+	struct error cause;
+	enum status status = tree_reserve_view(scheduler->tree, 1, &cause);
 
-	if (tree_reserve_view(scheduler->tree, 1, &err) == STATUS_OK) {
-		if (!could)
-			log_event(LOG_INFO, "views_go_on", "after=\"%s\"",
-			    scheduler->view_trouble);
-		scheduler->view_trouble[0] = '\0';
-		return true;
+	if (status == STATUS_OK) {
+		status = tree_make_writable(scheduler->tree, &cause);
+		if (status != STATUS_OK && status != STATUS_NO_SPACE)
+			return error_copy(err, &cause);
 	}
-	if (could)
-		log_event(LOG_WARN, "views_wait", "error=\"%s\"", err.text);
-	snprintf(scheduler->view_trouble, sizeof(scheduler->view_trouble), "%s",
-	    err.text);
-	return false;
+	*can_change = status == STATUS_OK;
+	if (*can_change && !could) {
+		log_event(LOG_INFO, "views_go_on", "after=\"%s\"", trouble);
+		trouble[0] = '\0';
+	}
+	if (!*can_change && could)
+		log_event(LOG_WARN, "views_wait", "error=\"%s\"", cause.text);
+	if (!*can_change)
+		snprintf(trouble, ERROR_TEXT_BYTES_MAX, "%s", cause.text);
+	return STATUS_OK;
 }
 
 /* A flush is never postponed if that would delay writes or a request. */
@@ -294,7 +296,7 @@ step_jobs(struct scheduler *scheduler, struct error *err)
 {
 	struct flush_job *flush = &scheduler->flush;
 	struct compaction_job *compaction = &scheduler->compaction;
-	bool can_change;
+	bool can_change = false;
 
 	if (scheduler->wanted_sequence >
 	    tree_catalog(scheduler->tree)->recovery.sequence)
@@ -306,7 +308,8 @@ step_jobs(struct scheduler *scheduler, struct error *err)
 	    compaction_job_take(compaction, err) != STATUS_OK)
 		return err->code;
 	step_leak_search(scheduler);
-	can_change = can_change_view(scheduler);
+	if (prepare_change(scheduler, &can_change, err) != STATUS_OK)
+		return err->code;
 	/* Before the flush, on its lane: a write may be waiting for it. */
 	memtable_job_step(&scheduler->memtable, scheduler->journal);
 	if (can_change && task_is_idle(&flush->rewrite.task) &&

@@ -197,6 +197,21 @@ reserve_numbers(struct tree *tree, struct error *err)
 	return status;
 }
 
+/* No job uses the manifest before this has succeeded, so it takes no lock. */
+enum status
+tree_make_writable(struct tree *tree, struct error *err)
+{
+	if (tree->is_writable)
+		return STATUS_OK;
+	if (!manifest_is_writable(tree->manifest) &&
+	    manifest_renew(tree->manifest, &tree->catalog, err) != STATUS_OK)
+		return error_wrap(err, "manifest");
+	if (reserve_numbers(tree, err) != STATUS_OK)
+		return err->code;
+	tree->is_writable = true;
+	return STATUS_OK;
+}
+
 enum status
 tree_reserve_numbers(
     struct tree *tree, uint64_t count, uint64_t *first, struct error *err)
@@ -207,7 +222,8 @@ tree_reserve_numbers(
 		    " tables are more than a store can import at once",
 		    count);
 	/* Those that are left lie below the ceiling, which is on disk. */
-	if (reserve_numbers(tree, err) != STATUS_OK)
+	if (tree_make_writable(tree, err) != STATUS_OK ||
+	    reserve_numbers(tree, err) != STATUS_OK)
 		return err->code;
 	*first = atomic_fetch_add(&tree->next_number, count);
 	return STATUS_OK;
@@ -238,8 +254,10 @@ open_files(struct tree *tree, uint64_t manifest_number, struct error *err)
 	tree->urgent_number = number;
 	atomic_init(&tree->next_number, number + 1);
 	tree->store_clock_ms = tree->catalog.recovery.clock_ms;
-	return reserve_numbers(tree, err) == STATUS_OK ? renew_view(tree, err)
-						       : err->code;
+	if (tree_make_writable(tree, err) != STATUS_OK &&
+	    err->code != STATUS_NO_SPACE)
+		return err->code;
+	return renew_view(tree, err);
 }
 
 enum status
@@ -316,7 +334,7 @@ tree_rotate(struct tree *tree, struct recovery_point *point,
 
 	CHECK(tree->frozen_count + 2 <= TREE_MEMTABLES_MAX);
 	if (tree_reserve_view(tree, 0, err) != STATUS_OK ||
-	    reserve_numbers(tree, err) != STATUS_OK) {
+	    (tree->is_writable && reserve_numbers(tree, err) != STATUS_OK)) {
 		buffer_deinit(&point->writers);
 		return err->code;
 	}

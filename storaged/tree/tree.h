@@ -57,6 +57,14 @@ tree_open(const struct shard_config *config, uint64_t manifest_number,
     struct executor *executor, struct tree **out, struct error *err) MUST_CHECK;
 void tree_close(struct tree *tree);
 
+/*
+ * Must succeed before a table is created, moved or removed. A tree that was
+ * opened on a full disk still needs a new manifest, and a ceiling for its file
+ * numbers. Memtables need neither, since the runtime directory shows their
+ * numbers. NO_SPACE may be retried; any other failure ends the engine.
+ */
+enum status tree_make_writable(struct tree *tree, struct error *err) MUST_CHECK;
+
 const struct catalog *tree_catalog(const struct tree *tree);
 struct control *tree_control(const struct tree *tree);
 

@@ -24,6 +24,7 @@ struct tree {
 	pthread_mutex_t manifest_lock; /* of the next two */
 	struct manifest *manifest;
 	unsigned recorded_count; /* edits in it, not yet in the catalog */
+	bool is_writable; /* see tree_make_writable() */
 	_Atomic uint64_t next_number;
 	/*
 	 * For a memtable that a write cannot wait for. It is drawn early, so

@@ -12,6 +12,7 @@
 #include "common/log/log.h"
 #include "common/os/file.h"
 #include "tests/support/disk/fault_file_system.h"
+#include "tests/support/disk/small_disk.h"
 #include "tests/support/engine/replica_driver.h"
 #include "tests/support/engine/store_folders.h"
 #include "tests/support/suite.h"
@@ -186,11 +187,69 @@ what_was_reported_durable_survives_two_cuts(void)
 	mem_free(stages);
 }
 
+/* Applies new entries until that many memtables hold unflushed writes. */
+static void
+build_backlog(
+    struct replica_driver *replica, struct log_sample *sample, size_t count)
+{
+	struct engine_status status = {0};
+
+	while (status.memtable_count < count) {
+		log_sample_grow(sample);
+		replica_driver_catch_up(replica, sample->count);
+		engine_status(replica->engine, &status);
+	}
+}
+
+static void
+a_backlog_of_grown_memtables_is_applied_again_on_a_full_disk(void)
+{
+	struct replica_driver replica;
+	struct store_folders folders;
+	struct log_sample sample;
+	struct small_disk *disk;
+	struct scratch rebooted;
+	struct error err;
+
+	store_folders_init(&folders);
+	scratch_init(&rebooted);
+	disk = small_disk_create(folders.data, 256 << 20);
+	log_sample_init(&sample, suite_seed());
+	replica_driver_init(&replica, &sample, suite_seed());
+	replica.options.memtable_bytes = replica.options.grown_memtable_bytes;
+	replica_driver_open(
+	    &replica, small_disk_table(disk), folders.data, folders.runtime);
+	build_backlog(&replica, &sample, 7);
+	replica_driver_stop(&replica);
+	replica_driver_forget_shown(&replica);
+	small_disk_set_foreign(disk, small_disk_free_bytes(disk));
+	replica.options.memtable_bytes /= 2;
+	replica_driver_open(
+	    &replica, small_disk_table(disk), folders.data, rebooted.path);
+	for (uint64_t index = 1; index <= sample.count; index++) {
+		CU_ASSERT_TRUE_FATAL(
+		    replica_driver_apply(&replica, index, true));
+		replica_driver_tick(&replica);
+	}
+	replica_driver_check(&replica);
+	small_disk_set_foreign(disk, 0);
+	ASSERT_OK(engine_flush(replica.engine, &err), &err);
+	CU_ASSERT_EQUAL(
+	    replica_driver_state(&replica).durable_index, sample.count);
+	replica_driver_deinit(&replica);
+	log_sample_deinit(&sample);
+	small_disk_close(disk);
+	scratch_deinit(&rebooted);
+	store_folders_deinit(&folders);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(what_was_reported_durable_survives_two_cuts),
+	    SUITE_CASE(
+		a_backlog_of_grown_memtables_is_applied_again_on_a_full_disk),
 	};
 
 	log_open("test", LOG_ERROR);
