@@ -71,6 +71,7 @@ static enum status
 load_mark(struct entry_log *log, struct error *err)
 {
 	const struct entry_log_options *options = &log->options;
+	enum status status;
 
 	if (snapshot_file_load(options->fs, options->directory, options->owner,
 		&log->mark_bytes, &log->mark, err) != STATUS_OK)
@@ -85,8 +86,12 @@ load_mark(struct entry_log *log, struct error *err)
 	 * Written afresh: after a failed sync a name may be seen that is not
 	 * on disk, and the journal gives up what is before the mark.
 	 */
-	return snapshot_file_save(options->fs, options->directory,
+	status = snapshot_file_save(options->fs, options->directory,
 	    buffer_slice(&log->mark_bytes), err);
+	/* On a full disk the file stays: it was synced before it was named. */
+	return status == STATUS_NO_SPACE
+	    ? directory_sync(options->fs, options->directory, err)
+	    : status;
 }
 
 /* A record of the journal: an entry, which cuts off those it replaces. */

@@ -194,43 +194,13 @@ vote_file_read(struct file_system *fs, const char *directory,
 	return load(fs, path, owner, vote, &number, err);
 }
 
-enum status
-vote_file_open(struct file_system *fs, const char *directory,
-    const uint8_t owner[VOTE_OWNER_BYTES], struct vote_file **out,
-    struct vote *vote, struct error *err)
-{
-	char path[PATH_BYTES_MAX];
-	struct vote_file *file;
-	struct file *opened;
-	uint64_t number;
-
-	path_join(path, directory, VOTE_FILE_NAME);
-	if (load(fs, path, owner, vote, &number, err) != STATUS_OK)
-		return err->code;
-	/*
-	 * Written afresh: after a failed sync the kernel shows bytes that are
-	 * not on disk, and a copy that was torn is whole again.
-	 */
-	if (write_whole(fs, path, owner, number, vote, err) != STATUS_OK ||
-	    file_open_writable(fs, path, &opened, err) != STATUS_OK)
-		return err->code;
-	file = mem_new(sizeof(*file));
-	file->file = opened;
-	memcpy(file->owner, owner, VOTE_OWNER_BYTES);
-	file->number = number;
-	*out = file;
-	return STATUS_OK;
-}
-
-enum status
-vote_file_save(
-    struct vote_file *file, const struct vote *vote, struct error *err)
+/* Writes both copies in place, the second after the first is on disk. */
+static enum status
+write_slots(struct vote_file *file, const struct vote *vote, struct error *err)
 {
 	uint8_t bytes[VOTE_SLOT_BYTES];
 
-	if (file->failure.code != STATUS_OK)
-		return error_copy(err, &file->failure);
-	slot_encode(bytes, file->owner, ++file->number, vote);
+	slot_encode(bytes, file->owner, file->number, vote);
 	for (uint64_t i = 0; i < SLOT_COUNT; i++) {
 		if (file_write_at(file->file, i * SLOT_STRIDE,
 			slice_of(bytes, sizeof(bytes)), err) != STATUS_OK ||
@@ -240,6 +210,55 @@ vote_file_save(
 		}
 	}
 	return STATUS_OK;
+}
+
+enum status
+vote_file_open(struct file_system *fs, const char *directory,
+    const uint8_t owner[VOTE_OWNER_BYTES], struct vote_file **out,
+    struct vote *vote, struct error *err)
+{
+	char path[PATH_BYTES_MAX];
+	struct vote_file *file;
+	struct file *opened;
+	enum status status;
+	uint64_t number;
+
+	path_join(path, directory, VOTE_FILE_NAME);
+	if (load(fs, path, owner, vote, &number, err) != STATUS_OK)
+		return err->code;
+	/*
+	 * Written afresh: after a failed sync the kernel shows bytes that are
+	 * not on disk, and a copy that was torn is whole again.
+	 */
+	status = write_whole(fs, path, owner, number, vote, err);
+	if ((status != STATUS_OK && status != STATUS_NO_SPACE) ||
+	    file_open_writable(fs, path, &opened, err) != STATUS_OK)
+		return err->code;
+	file = mem_new(sizeof(*file));
+	file->file = opened;
+	memcpy(file->owner, owner, VOTE_OWNER_BYTES);
+	file->number = number;
+	/*
+	 * On a full disk that happens in place. The number stays, so the copy
+	 * that was read gets the same bytes, and a crash cannot tear it.
+	 */
+	if (status == STATUS_NO_SPACE &&
+	    write_slots(file, vote, err) != STATUS_OK) {
+		vote_file_close(file);
+		return err->code;
+	}
+	*out = file;
+	return STATUS_OK;
+}
+
+enum status
+vote_file_save(
+    struct vote_file *file, const struct vote *vote, struct error *err)
+{
+	if (file->failure.code != STATUS_OK)
+		return error_copy(err, &file->failure);
+	file->number++;
+	return write_slots(file, vote, err);
 }
 
 void

@@ -463,10 +463,15 @@ load_identity(struct replicator *replicator, struct error *err)
 		STATUS_OK &&
 	    err->code != STATUS_NOT_FOUND)
 		return err->code;
-	/* Afresh: after a failed sync a name may be seen that is not on disk */
+	/*
+	 * Afresh: after a failed sync a name may be seen that is not on disk.
+	 * On a full disk the file stays: it was synced before it was named.
+	 */
 	if (replica.id != 0 &&
 	    replica_file_save(fs, replicator->directory, &replica, err) !=
-		STATUS_OK)
+		STATUS_OK &&
+	    (err->code != STATUS_NO_SPACE ||
+		directory_sync(fs, replicator->directory, err) != STATUS_OK))
 		return err->code;
 	if (!replica.is_formed) {
 		if (own_data_read(replicator->directory, &data, err) !=

@@ -567,7 +567,7 @@ serve(
 
 static void start_serving(struct service *service);
 
-/* The log's tail is written afresh, which takes a segment. */
+/* A new log needs a segment; an existing one opens without free space. */
 static void
 on_retry(void *context)
 {

@@ -254,9 +254,13 @@ on_made(void *context, enum status status, struct slice reply)
 static void
 make_checkpoint(struct sender *sender)
 {
+	struct error ignored;
 	char name[32];
 
 	discard(sender);
+	/* On a full disk the checkpoint fails too, and both are retried. */
+	(void)!directory_create(
+	    file_system_real(), sender->directory, 0750, &ignored);
 	do {
 		random_fill(&sender->id, sizeof(sender->id));
 	} while (sender->id == 0);
@@ -518,10 +522,6 @@ sender_create(struct loop *loop, const struct snapshot_parts *parts)
 	path_join(sender->directory, parts->data_directory, STORE_OUTGOING);
 	/* Nobody fetches from what an earlier start has left. */
 	(void)!file_tree_remove(sender->directory, &err);
-	if (directory_create(
-		file_system_real(), sender->directory, 0750, &err) != STATUS_OK)
-		log_event(
-		    LOG_WARN, "checkpoint_not_made", "reason=\"%s\"", err.text);
 	return sender;
 }
 

@@ -1,6 +1,7 @@
 #include "replicator/log/vote_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -87,6 +88,39 @@ new_server_never_voted(void)
 	ASSERT_OK(load(file_system_real(), scratch.path, &vote, &err), &err);
 	CU_ASSERT_EQUAL(vote.term, 0);
 	CU_ASSERT_EQUAL(vote.voted_for, 0);
+	scratch_deinit(&scratch);
+}
+
+static int
+refuse_new_files(
+    struct file_system *fs, const char *path, int flags, mode_t mode)
+{
+	if ((flags & O_CREAT) == 0)
+		return file_system_real()->open(fs, path, flags, mode);
+	errno = ENOSPC;
+	return -1;
+}
+
+static void
+torn_copy_is_repaired_on_a_full_disk(void)
+{
+	struct file_system full = *file_system_real();
+	struct buffer bytes = {0};
+	struct scratch scratch;
+	struct error err;
+
+	full.open = refuse_new_files;
+	prepare(&scratch, 3);
+	for (size_t round = 0; round < 3; round++) {
+		struct vote vote = {0};
+
+		read_file(&scratch, &bytes);
+		bytes.data[round % 2 * 4096] = 0;
+		write_file(&scratch, buffer_slice(&bytes));
+		ASSERT_OK(load(&full, scratch.path, &vote, &err), &err);
+		CU_ASSERT_EQUAL(vote.term, 3);
+	}
+	buffer_deinit(&bytes);
 	scratch_deinit(&scratch);
 }
 
@@ -412,6 +446,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(new_server_never_voted),
+	    SUITE_CASE(torn_copy_is_repaired_on_a_full_disk),
 	    SUITE_CASE(last_vote_is_remembered),
 	    SUITE_CASE(bytes_are_as_specified),
 	    SUITE_CASE(damage_to_one_copy_loses_nothing),
