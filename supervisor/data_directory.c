@@ -122,6 +122,15 @@ take_lock(struct data_directory *directory, struct error *err)
 		  directory->path, (int)owner);
 }
 
+/* Keeps the file's block: on a full disk another program would take it. */
+static enum status
+overwrite(struct file *file, const char *text, struct error *err)
+{
+	if (file_write_at(file, 0, slice_of_string(text), err) != STATUS_OK)
+		return err->code;
+	return file_truncate(file, strlen(text), err);
+}
+
 static enum status
 lock_directory(struct data_directory *directory, struct error *err)
 {
@@ -140,9 +149,9 @@ lock_directory(struct data_directory *directory, struct error *err)
 		take_lock(directory, err) != STATUS_OK))
 		return err->code;
 	snprintf(text, sizeof(text), "%d\n", (int)getpid());
-	if (file_truncate(directory->lock, 0, err) != STATUS_OK)
-		return err->code;
-	return file_write_at(directory->lock, 0, slice_of_string(text), err);
+	status = overwrite(directory->lock, text, err);
+	/* An empty file has no block, and the lock works without the id. */
+	return status == STATUS_NO_SPACE ? STATUS_OK : status;
 }
 
 static enum status
@@ -337,6 +346,22 @@ data_directory_check_alone(
 	    directory->path);
 }
 
+static enum status
+replace_note(const char *path, const char *line, struct error *err)
+{
+	struct file_system *fs = file_system_real();
+	enum status status = file_replace(fs, path, slice_of_string(line), err);
+	struct error ignored;
+	struct file *file;
+
+	if (status != STATUS_NO_SPACE ||
+	    file_open_writable(fs, path, &file, &ignored) != STATUS_OK)
+		return status;
+	status = overwrite(file, line, err);
+	file_close(file);
+	return status;
+}
+
 enum status
 data_directory_note_runtime(struct data_directory *directory,
     const char *runtime_path, struct error *err)
@@ -350,13 +375,11 @@ data_directory_note_runtime(struct data_directory *directory,
 
 	CHECK(size > 0 && (size_t)size < sizeof(line));
 	path_join(path, directory->path, "runtime");
-	/* Mostly it is the same again, and then a full disk does no harm. */
 	is_noted =
 	    file_read_whole(fs, path, sizeof(line), &noted, err) == STATUS_OK &&
 	    slice_equal(buffer_slice(&noted), slice_of_string(line));
 	buffer_deinit(&noted);
-	return is_noted ? STATUS_OK
-			: file_replace(fs, path, slice_of_string(line), err);
+	return is_noted ? STATUS_OK : replace_note(path, line, err);
 }
 
 void
