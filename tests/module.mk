@@ -490,6 +490,7 @@ test-upgrade: deps-upgrade ## upgrade from each release, and roll back to the pr
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_passwords
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_size_limits
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_bucket_layouts
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_full_disk
 
 test-year: deps-upgrade ## simulate a year of operation, starting from release 0.1.0
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
