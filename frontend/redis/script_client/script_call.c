@@ -5,6 +5,7 @@
 #include "common/codec/append.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
+#include "common/ipc/message.h"
 #include "common/ipc/script_change.h"
 #include "common/ipc/script_message.h"
 #include "common/loop/loop.h"
@@ -24,6 +25,9 @@
 /* Limits of the pool: the number of calls, and the size of each buffer kept. */
 #define POOL_CALLS_MAX 4096
 #define KEEP_BYTES_MAX 1024
+
+/* Room for the fixed fields of a message with one script. */
+#define HEADERS_BYTES 64U
 
 static struct script_call *
 take(struct script_call_pool *pool)
@@ -46,6 +50,23 @@ append_words(struct buffer *out, const struct slice *words, uint32_t count)
 {
 	for (uint32_t i = 0; i < count; i++)
 		sized_append(out, words[i]);
+}
+
+enum status
+script_call_check_size(const struct script_request *script,
+    const struct slice *arguments, struct error *err)
+{
+	size_t bytes = HEADERS_BYTES + script->user.size + script->text.size +
+	    script->arguments.size;
+
+	for (uint32_t i = 0; arguments != NULL && i < script->argument_count;
+	     i++)
+		bytes += sizeof(uint32_t) + arguments[i].size;
+	if (bytes <= IPC_PAYLOAD_BYTES_MAX)
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "the arguments and any watched keys exceed %u bytes in total",
+	    BATCH_BYTES_MAX);
 }
 
 struct script_call *

@@ -67,6 +67,10 @@ struct script_call_pool {
 	uint32_t count;
 };
 
+/* Fails with INVALID unless the call fits into one message to a worker. */
+enum status script_call_check_size(const struct script_request *script,
+    const struct slice *arguments, struct error *err) MUST_CHECK;
+
 /* Copies everything. */
 struct script_call *
 script_call_new(struct script_call_pool *pool, struct resp *resp,

@@ -16,6 +16,7 @@
 #include "frontend/core/store/write_status.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/worker/front.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/write_intent.h"
 #include "frontend/redis/script_client/script_commit.h"
 #include "frontend/redis/script_client/script_gate.h"
@@ -258,7 +259,8 @@ call_create(struct resp *resp, struct script_request *request,
 	struct script_call *call = NULL;
 	struct buffer user = {0};
 
-	if (add_user(resp->session, request, &user, err) == STATUS_OK)
+	if (add_user(resp->session, request, &user, err) == STATUS_OK &&
+	    script_call_check_size(request, arguments, err) == STATUS_OK)
 		call = script_call_new(
 		    &resp->tcp->scripts->pool, resp, request, arguments);
 	buffer_deinit(&user);
@@ -309,7 +311,10 @@ submit_call(struct resp *resp, struct script_request *request,
 		return ANSWER_WAITS;
 	call = call_create(resp, request, arguments, &err);
 	if (call == NULL) {
-		resp_read_fail(&err, resp->call.out);
+		if (resp->is_in_multi && err.code == STATUS_INVALID)
+			resp_exec_fail(&err, false, resp->call.out);
+		else
+			resp_read_fail(&err, resp->call.out);
 		return ANSWER_REPLIED;
 	}
 	call->system_writes = system_writes;
