@@ -18,6 +18,9 @@
 #define SHORT_WORDS_MAX 16u
 #define SHORT_BYTES_MAX 256u
 
+/* A longer line would fill a monitor's output by itself, and disconnect it. */
+#define LINE_BYTES_MAX (15U << 20U)
+
 /* More words than that are not kept for the next request. */
 #define WORDS_KEPT_MAX 4096u
 
@@ -128,11 +131,12 @@ escape(struct buffer *line, uint8_t byte)
 	buffer_append(line, text, found != NULL ? 2 : 4);
 }
 
-void
-trace_quote(struct buffer *line, struct slice text)
+/* Returns false, perhaps in the middle of the text, if it ends after `end`. */
+static bool
+quote_within(struct buffer *line, struct slice text, size_t end)
 {
 	buffer_append(line, " \"", 2);
-	while (text.size > 0) {
+	while (text.size > 0 && buffer_size(line) + text.size < end) {
 		size_t size = plain_size(text);
 
 		buffer_append(line, text.data, size);
@@ -141,13 +145,30 @@ trace_quote(struct buffer *line, struct slice text)
 		text = slice_of(text.data + size, text.size - size);
 	}
 	buffer_append_byte(line, '"');
+	return buffer_size(line) + text.size <= end;
+}
+
+void
+trace_quote(struct buffer *line, struct slice text)
+{
+	(void)quote_within(line, text, SIZE_MAX);
 }
 
 void
 trace_words_print(const struct trace_words *words, struct buffer *line)
 {
-	for (uint32_t i = 0; i < words->count; i++)
-		trace_quote(line, words->items[i].text);
+	size_t end = buffer_size(line) + LINE_BYTES_MAX;
+
+	for (uint32_t i = 0; i < words->count; i++) {
+		size_t mark = buffer_size(line);
+
+		if (quote_within(line, words->items[i].text, end))
+			continue;
+		line->end = line->start + mark;
+		buffer_printf(
+		    line, " \"... (%u more arguments)\"", words->count - i);
+		return;
+	}
 }
 
 void
