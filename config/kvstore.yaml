@@ -202,7 +202,7 @@ limits:
   client_requests: 0
   client_bytes: 0B
   # Memory of one worker for subscriptions, CLIENT TRACKING prefixes and the
-  # keys of blocked commands. One connection may take half of it.
+  # keys of WATCH and of blocked commands. One connection may take half of it.
   client_memory: 256MiB
   # How long a request may take to arrive after its first byte.
   request_timeout: 30s

@@ -63,7 +63,7 @@ $(call library,frontend/redis,\
     sentinel/role_change.c sentinel/sentinel_gate.c \
     sentinel/sentinel_events.c sentinel/sentinel_failover.c \
     server/client_address.c server/client_memory.c server/latency.c \
-    server/cursor_writer.c \
+    server/cursor_writer.c server/watch_memory.c \
     server/resp_server.c server/resp_server_figures.c \
     server/resp_server_stats.c server/slowlog.c server/tuning.c \
     tracking/invalidation_targets.c tracking/resp_tracking.c tracking/tracked_keys.c \

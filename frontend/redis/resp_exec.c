@@ -63,8 +63,10 @@ resp_exec_end(struct resp *resp)
 	struct resp_session *client = &resp->client;
 
 	/* A transaction that is under way is closed with its reply. */
-	if (!resp->is_sent)
+	if (!resp->is_sent) {
 		resp_transaction_close(client->transaction);
+		resp_watches_end(client);
+	}
 	/* The next EXEC may be refused before it reaches a route. */
 	resp->is_sent = false;
 	client->transaction = NULL;
@@ -215,7 +217,7 @@ resp_exec_resubmit(struct session *session, struct pending_write *write)
 		return false;
 	system_writes =
 	    resp_transaction_request(pending.transaction, &resp->call, &multi);
-	/* Only the next WATCH replaces the keys, and it has not run. */
+	/* The keys stay until the reply, for which the next WATCH waits. */
 	if (resp_transaction_was_watched(pending.transaction))
 		multi.arguments = resp_watches_encoded(
 		    resp->client.watches, &multi.argument_count);
@@ -415,4 +417,6 @@ resp_exec_reply(struct resp *resp, const struct resp_pending *pending,
 	}
 	resp->is_replying = false;
 	resp_transaction_close(transaction);
+	if (!resp->client.is_watching)
+		resp_watches_free(&resp->client);
 }

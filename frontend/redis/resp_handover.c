@@ -31,6 +31,7 @@
 #include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
+#include "frontend/redis/server/watch_memory.h"
 #include "frontend/redis/tracking/tracker.h"
 
 struct session_progress
@@ -169,7 +170,8 @@ resp_code(struct session *session, struct state_coder *coder)
 		session->identity.may_be_anonymous =
 		    resp->tcp->sentinel->allows_anonymous;
 	}
-	resp_watches_code(&resp->client, resp->tcp->server.databases, coder);
+	resp_watches_code(&resp->client, &watch_memory_account,
+	    resp->tcp->server.databases, coder);
 	code_transaction(resp, coder);
 	resp_messages_code(resp, coder);
 	tracker_code(resp, coder);

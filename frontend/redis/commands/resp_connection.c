@@ -7,6 +7,7 @@
 #include "frontend/core/session/identity.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_transaction.h"
+#include "frontend/redis/commands/resp_watch.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 /* Each connection keeps one, and CLIENT LIST and SLOWLOG copy it. */
@@ -309,7 +310,7 @@ forget_transaction(struct resp_session *session)
 {
 	resp_transaction_close(session->transaction);
 	session->transaction = NULL;
-	session->is_watching = false;
+	resp_watches_end(session);
 }
 
 enum answer
@@ -355,7 +356,7 @@ resp_run_discard(struct resp_call *call)
 enum answer
 resp_run_unwatch(struct resp_call *call)
 {
-	call->session->is_watching = false;
+	resp_watches_end(call->session);
 	resp_write_simple(call->out, "OK");
 	return ANSWER_REPLIED;
 }

@@ -447,6 +447,6 @@ void
 resp_session_deinit(struct resp_session *session)
 {
 	resp_transaction_close(session->transaction);
-	resp_watches_close(session->watches);
+	resp_watches_free(session);
 	buffer_deinit(&session->name);
 }

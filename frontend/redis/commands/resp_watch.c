@@ -3,6 +3,8 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
+#include "common/codec/checksum.h"
+#include "common/codec/hash_table.h"
 #include "common/command/key_space.h"
 #include "common/command/limits.h"
 #include "common/handover/state_coder.h"
@@ -15,10 +17,30 @@
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/core/store/tcp_store.h"
 
+/*
+ * Up to both of these, watched keys are not charged: programs written for
+ * releases before 0.7.0 can watch that much, whatever other clients use.
+ */
+#define UNCHARGED_KEYS_MAX 2048U
+#define UNCHARGED_BYTES_MAX (1U << 20U)
+
+/* The head of a key's item, and its average share of the index. */
+#define KEY_OVERHEAD_BYTES 64U
+
+struct index_entry {
+	uint64_t hash;
+	size_t offset; /* of the key's item */
+};
+
 struct resp_watches {
 	/* As in common/ipc/script_message.h: the deadline, then the keys. */
 	struct buffer items;
+	struct hash_table index; /* of struct index_entry */
 	uint32_t count; /* of keys */
+	size_t key_bytes;
+	int slot; /* of all keys */
+	const struct watch_account *account;
+	size_t charged_bytes;
 	uint64_t deadline_ms; /* of the first field to expire; 0: none does */
 	size_t hash_offset; /* of the item of that field's hash */
 };
@@ -70,21 +92,79 @@ key_items(const struct resp_watches *watches)
 	return items_from(watches, WATCH_BYTES);
 }
 
-static void
-reset_watches(struct resp_watches *watches)
+static struct resp_watches *
+create_watches(const struct watch_account *account)
 {
-	buffer_deinit(&watches->items);
-	*watches = (struct resp_watches){0};
+	struct resp_watches *watches = mem_new(sizeof(*watches));
+
+	watches->slot = SLOT_NONE;
+	watches->account = account;
 	append_item(&watches->items, &(struct watch){0});
+	return watches;
 }
 
 void
-resp_watches_close(struct resp_watches *watches)
+resp_watches_free(struct resp_session *session)
 {
+	struct resp_watches *watches = session->watches;
+
 	if (watches == NULL)
 		return;
+	if (watches->charged_bytes > 0)
+		watches->account->release(session, watches->charged_bytes);
 	buffer_deinit(&watches->items);
+	hash_table_deinit(&watches->index);
 	mem_free(watches);
+	session->watches = NULL;
+}
+
+void
+resp_watches_end(struct resp_session *session)
+{
+	/* Otherwise any keys belong to an EXEC that is under way. */
+	if (session->is_watching)
+		resp_watches_free(session);
+	session->is_watching = false;
+}
+
+static size_t
+charge_of(size_t count, size_t key_bytes)
+{
+	return count <= UNCHARGED_KEYS_MAX && key_bytes <= UNCHARGED_BYTES_MAX
+	    ? 0
+	    : count * KEY_OVERHEAD_BYTES + key_bytes;
+}
+
+static void
+update_charge(struct resp_session *session)
+{
+	struct resp_watches *watches = session->watches;
+	size_t charge = charge_of(watches->count, watches->key_bytes);
+
+	if (charge > 0)
+		watches->account->charge(
+		    session, charge - watches->charged_bytes);
+	watches->charged_bytes = charge;
+}
+
+static uint64_t
+hash_watch(const struct watch *watch)
+{
+	return hash64(watch->key) + watch->database;
+}
+
+static void
+append_watch(struct resp_watches *watches, const struct watch *watch)
+{
+	struct index_entry *entry =
+	    hash_table_add(&watches->index, hash_watch(watch), sizeof(*entry));
+
+	entry->offset = buffer_size(&watches->items);
+	append_item(&watches->items, watch);
+	watches->count++;
+	watches->key_bytes += watch->key.size;
+	watches->slot =
+	    slot_join(watches->slot, slot_of_key(watch->database, watch->key));
 }
 
 struct slice
@@ -100,13 +180,7 @@ resp_watches_encoded(const struct resp_watches *watches, uint32_t *count)
 int
 resp_watches_slot(const struct resp_watches *watches)
 {
-	struct slice rest = key_items(watches);
-	struct watch watch;
-	int slot = SLOT_NONE;
-
-	while (take(&rest, &watch))
-		slot = slot_join(slot, slot_of_key(watch.database, watch.key));
-	return slot;
+	return watches->slot;
 }
 
 static enum status
@@ -178,22 +252,28 @@ add_watch(struct resp_watches *watches, const struct tcp_store *store,
 	    (watches->deadline_ms == 0 ||
 		next.deadline_ms < watches->deadline_ms))
 		set_deadline(watches, next.deadline_ms);
-	watches->count++;
-	append_item(&watches->items, &watch);
+	append_watch(watches, &watch);
 	return STATUS_OK;
 }
 
-/* Returns true if the key is already watched: the first WATCH counts. */
+/*
+ * Returns true if the key is already watched: the first WATCH counts. After a
+ * collision of hashes a key may be listed twice, and EXEC checks both items.
+ */
 static bool
-has(const struct resp_watches *watches, unsigned database, struct slice key)
+is_watched(const struct resp_watches *watches, const struct watch *wanted)
 {
-	struct slice rest = key_items(watches);
+	const struct index_entry *entry =
+	    hash_table_find(&watches->index, hash_watch(wanted));
 	struct watch watch;
+	struct slice item;
 
-	while (take(&rest, &watch))
-		if (watch.database == database && slice_equal(watch.key, key))
-			return true;
-	return false;
+	if (entry == NULL)
+		return false;
+	item = items_from(watches, entry->offset);
+	CHECK(take(&item, &watch));
+	return watch.database == wanted->database &&
+	    slice_equal(watch.key, wanted->key);
 }
 
 /* Watches the key of an argument; false after it has written the error. */
@@ -203,22 +283,26 @@ watch_key(struct resp_call *call, uint32_t index)
 	struct resp_watches *watches = call->session->watches;
 	struct slice key = call->arguments[index];
 	const struct watch watch = {.database = call->database, .key = key};
+	size_t key_bytes = watches->key_bytes + key.size;
+	size_t charge = charge_of(watches->count + 1, key_bytes);
 	struct error err;
 
 	if (!resp_check_key(call, index))
 		return false;
-	if (has(watches, call->database, key))
+	if (is_watched(watches, &watch))
 		return true;
-	if (watches->count == WATCHED_KEYS_MAX ||
-	    key_items(watches).size - watches->count * WATCH_BYTES + key.size >
-		WATCHED_BYTES_MAX)
+	if (watches->count == WATCHED_KEYS_MAX || key_bytes > WATCHED_BYTES_MAX)
 		return resp_reject(call,
 		    "ERR WATCH is limited to %u keys and %u bytes in total",
 		    WATCHED_KEYS_MAX, WATCHED_BYTES_MAX);
+	if (charge > 0 &&
+	    !watches->account->admit(call, charge - watches->charged_bytes))
+		return false;
 	if (add_watch(watches, call->store, watch, &err) != STATUS_OK) {
 		resp_read_fail(&err, call->out);
 		return false;
 	}
+	update_charge(call->session);
 	return true;
 }
 
@@ -227,7 +311,7 @@ watch_key(struct resp_call *call, uint32_t index)
  * an error the next EXEC is refused.
  */
 enum answer
-resp_run_watch(struct resp_call *call)
+resp_watches_add(struct resp_call *call, const struct watch_account *account)
 {
 	struct resp_session *session = call->session;
 
@@ -236,16 +320,17 @@ resp_run_watch(struct resp_call *call)
 		    call, "ERR WATCH inside MULTI is not allowed");
 	if (!resp_have_keys(call))
 		return ANSWER_WAITS;
-	if (session->watches == NULL)
-		session->watches = mem_new(sizeof(*session->watches));
 	if (!session->is_watching) {
-		reset_watches(session->watches);
+		resp_watches_free(session);
 		session->has_lost_watch = false;
 	}
+	if (session->watches == NULL)
+		session->watches = create_watches(account);
 	session->is_watching = true;
 	for (uint32_t i = 1; i < call->count; i++)
 		if (!watch_key(call, i)) {
 			session->has_lost_watch = true;
+			resp_watches_free(session);
 			return ANSWER_DONE;
 		}
 	resp_write_simple(call->out, "OK");
@@ -368,29 +453,27 @@ decode_watches(
     struct resp_watches *watches, unsigned databases, struct state_coder *coder)
 {
 	uint64_t count = state_number(coder, 0, WATCHED_KEYS_MAX);
-	size_t key_bytes = 0;
 
-	reset_watches(watches);
 	while (watches->count < count) {
 		struct watch watch = {0};
 		uint64_t deadline_ms = 0;
 
 		code_watch(&watch, &deadline_ms, coder);
-		key_bytes += watch.key.size;
 		if (!state_require(coder,
 			watch.database < databases && watch.key.size > 0 &&
-			    key_bytes <= WATCHED_BYTES_MAX))
+			    watches->key_bytes + watch.key.size <=
+				WATCHED_BYTES_MAX))
 			return;
 		if (deadline_ms != 0)
 			set_deadline(watches, deadline_ms);
-		watches->count++;
-		append_item(&watches->items, &watch);
+		append_watch(watches, &watch);
 	}
 }
 
 void
-resp_watches_code(
-    struct resp_session *session, unsigned databases, struct state_coder *coder)
+resp_watches_code(struct resp_session *session,
+    const struct watch_account *account, unsigned databases,
+    struct state_coder *coder)
 {
 	if (!state_flag(
 		coder, session->is_watching && session->watches != NULL)) {
@@ -398,8 +481,9 @@ resp_watches_code(
 		(void)state_require(
 		    coder, !session->is_watching || session->has_lost_watch);
 	} else if (coder->is_decoding) {
-		session->watches = mem_new(sizeof(*session->watches));
+		session->watches = create_watches(account);
 		decode_watches(session->watches, databases, coder);
+		update_charge(session);
 	} else {
 		encode_watches(session->watches, coder);
 	}

@@ -10,7 +10,7 @@
  * field in any watched hash is recorded too. The store checks that this field
  * still exists, and the other routes compare the deadline with their time.
  *
- * Limits     WATCHED_KEYS_MAX, WATCHED_BYTES_MAX.
+ * Limits     WATCHED_KEYS_MAX, WATCHED_BYTES_MAX, and that of the account.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_WATCH_H
 #define FRONTEND_REDIS_COMMANDS_RESP_WATCH_H
@@ -21,8 +21,9 @@
 #include "common/command/batch.h"
 #include "frontend/core/worker/request.h"
 
-#define WATCHED_KEYS_MAX 2048u
-#define WATCHED_BYTES_MAX (1u << 20)
+/* The checks of the keys leave about half of a batch to the transaction. */
+#define WATCHED_KEYS_MAX 500000U
+#define WATCHED_BYTES_MAX (32U << 20U)
 
 struct resp_call;
 struct resp_session;
@@ -30,8 +31,23 @@ struct resp_watches;
 struct state_coder;
 struct tcp_store;
 
-/* NULL is allowed. */
-void resp_watches_close(struct resp_watches *watches);
+/* Bounds the memory of the long lists of all connections; a constant table. */
+struct watch_account {
+	/* Returns false after writing the error. */
+	bool (*admit)(struct resp_call *call, size_t bytes);
+	void (*charge)(struct resp_session *session, size_t bytes);
+	void (*release)(struct resp_session *session, size_t bytes);
+};
+
+/* Runs WATCH. */
+enum answer
+resp_watches_add(struct resp_call *call, const struct watch_account *account);
+
+/* Stops watching, as UNWATCH does. */
+void resp_watches_end(struct resp_session *session);
+
+/* Frees the session's list, if any. No EXEC may need it any more. */
+void resp_watches_free(struct resp_session *session);
 
 /* They, as a worker that runs scripts takes them, and how many. */
 struct slice
@@ -49,7 +65,8 @@ enum status resp_watches_check(const struct resp_watches *watches,
     const struct resp_call *call, bool *has_room, struct error *err) MUST_CHECK;
 
 /* Encodes or decodes the watched keys of a session, if it has any. */
-void resp_watches_code(struct resp_session *session, unsigned databases,
+void resp_watches_code(struct resp_session *session,
+    const struct watch_account *account, unsigned databases,
     struct state_coder *coder);
 
 #endif

@@ -10,7 +10,7 @@
 /* A name is stored twice. This is for its list links and table entries. */
 #define NAME_OVERHEAD_BYTES 320u
 
-#define WHAT "subscriptions, tracking prefixes and blocked keys"
+#define WHAT "subscriptions, tracking prefixes and blocked or watched keys"
 
 void
 client_memory_set_limit(
