@@ -77,6 +77,9 @@ struct stream {
 	struct buffer chunk;
 	size_t gap_bytes; /* of `output` before the last source */
 	size_t source_bytes; /* the memory of all sources */
+	/* stream_shared.c: */
+	size_t shared_bytes;
+	struct shared_source *last_shared; /* among the sources, or NULL */
 	/* stream_spool.c. Each buffer is NULL unless it has bytes. */
 	struct spool_buffer *spooled_output; /* sent first; already encrypted */
 	struct spool_buffer *spooled_input; /* in place of `kept` */
@@ -123,6 +126,8 @@ struct net {
 	uint64_t received_bytes;
 	uint64_t sent_bytes;
 	uint64_t spooled_output_bytes;
+	size_t shared_bytes;
+	const struct shared_bytes *newest_shared; /* or NULL */
 	/* Streams whose output, turn or end is due at the end of the turn. */
 	struct stream_list work;
 	struct stream_list
@@ -185,6 +190,12 @@ struct buffer *sources_output(struct stream *stream);
 void sources_advance(struct stream *stream);
 
 void sources_close(struct stream *stream);
+
+/* Returns true for a source of stream_shared.h. */
+bool source_is_shared(const struct stream_source *source);
+
+/* Drops the references of a closed stream to shared bytes. */
+void shared_sources_release(struct stream *stream);
 
 /*
  * Returns how many of the bytes the socket took. If not all, the stream awaits

@@ -125,6 +125,7 @@ stream_end(struct stream *stream, enum stream_end why)
 	loop_watch_close(stream->watch);
 	stream->watch = NULL;
 	cipher_end(stream);
+	shared_sources_release(stream);
 	close(stream->fd);
 	stream->fd = -1;
 	net_queue(stream->net, stream);

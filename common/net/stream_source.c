@@ -30,21 +30,16 @@ stream_source_resume(struct stream *stream, struct stream_source *source)
 	net_queue(stream->net, stream);
 }
 
-struct buffer *
-sources_output(struct stream *stream)
+static void
+fill_from_gap(struct stream *stream, struct stream_source *source)
 {
-	struct stream_source *source = STAILQ_FIRST(&stream->sources);
 	size_t size = source->gap_bytes < GAP_CHUNK_BYTES ? source->gap_bytes
 							  : GAP_CHUNK_BYTES;
 
-	if (size > 0 && buffer_size(&stream->chunk) == 0) {
-		buffer_append(
-		    &stream->chunk, buffer_slice(&stream->output).data, size);
-		buffer_consume(&stream->output, size);
-		source->gap_bytes -= size;
-		stream->gap_bytes -= size;
-	}
-	return &stream->chunk;
+	buffer_append(&stream->chunk, buffer_slice(&stream->output).data, size);
+	buffer_consume(&stream->output, size);
+	source->gap_bytes -= size;
+	stream->gap_bytes -= size;
 }
 
 static void
@@ -57,6 +52,30 @@ close_first(struct stream *stream)
 	stream->spools_sources &= stream_has_sources(stream);
 	buffer_deinit(&stream->chunk);
 	source->close(source);
+}
+
+/*
+ * Shared bytes are sent as fast as the socket takes them. At one chunk for each
+ * loop iteration, a publisher would outrun its subscribers.
+ */
+struct buffer *
+sources_output(struct stream *stream)
+{
+	while (buffer_size(&stream->chunk) == 0) {
+		struct stream_source *source = STAILQ_FIRST(&stream->sources);
+
+		if (source == NULL)
+			return &stream->output;
+		if (source->gap_bytes > 0)
+			fill_from_gap(stream, source);
+		else if (!source_is_shared(source))
+			break;
+		else if (source->state == SOURCE_DONE)
+			close_first(stream);
+		else
+			source->state = source->fill(source, &stream->chunk);
+	}
+	return &stream->chunk;
 }
 
 void

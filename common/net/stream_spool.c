@@ -78,7 +78,8 @@ stream_spool_sources(struct stream *stream)
 bool
 spooled_make_room(struct stream *stream)
 {
-	stream->spools_sources = move_output(stream);
+	stream->spools_sources =
+	    move_output(stream) && stream_has_sources(stream);
 	return stream->spools_sources;
 }
 

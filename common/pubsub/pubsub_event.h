@@ -34,7 +34,8 @@ struct stream;
 
 /* Beside the largest request there is room for what frames it. */
 #define PUBSUB_EVENT_BYTES_MAX (((size_t)64 << 20) + 4096)
-#define PUBSUB_WAITING_BYTES_MAX ((size_t)16 << 20)
+/* A message of the largest size, and 8 MiB of other messages. */
+#define PUBSUB_WAITING_BYTES_MAX ((size_t)24 << 20)
 
 /* The replicator's socket for workers, in the runtime directory. */
 #define PUBSUB_REPLICATOR "replicator"

@@ -8,6 +8,8 @@
 #include "common/base/sync_point.h"
 #include "common/loop/loop.h"
 #include "common/net/stream_handover.h"
+#include "common/net/stream_shared.h"
+#include "common/net/stream_spool.h"
 #include "common/worker/worker.h"
 #include "frontend/core/front_port.h"
 #include "frontend/core/messaging/messages.h"
@@ -217,6 +219,24 @@ send_batch(struct front *front, bool *is_done)
 	return has_more;
 }
 
+/*
+ * Large unread messages are passed in the spool. They move there directly
+ * before the batch: one loop iteration later a subscriber may have another.
+ */
+static void
+spool_shared_messages(struct front *front)
+{
+	struct session *session;
+
+	TAILQ_FOREACH(session, &front->sessions, link) {
+		if (!session_is_passable(session) ||
+		    stream_shared_bytes(session->stream) == 0)
+			continue;
+		stream_send_now(session->stream);
+		(void)stream_spool_output(session->stream);
+	}
+}
+
 bool
 front_pass_step(struct front *front)
 {
@@ -224,6 +244,7 @@ front_pass_step(struct front *front)
 
 	if (front->passing < FRONT_PREPARES_FIRST_BATCH)
 		return true;
+	spool_shared_messages(front);
 	/* An upgrade may follow a restart, whose first batch is still due. */
 	if (front->passing == FRONT_PREPARES_FIRST_BATCH &&
 	    (front->is_adopting || awaits_sessions(front)))

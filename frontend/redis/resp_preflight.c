@@ -3,10 +3,10 @@
 #include "common/base/arena.h"
 #include "common/types/elements.h"
 #include "common/types/members.h"
+#include "frontend/redis/commands/message_size.h"
 #include "frontend/redis/commands/multi_route.h"
 #include "frontend/redis/commands/resp_bulk.h"
 #include "frontend/redis/commands/resp_transaction.h"
-#include "frontend/redis/pubsub/resp_messages.h"
 
 /* The most that the length of a name takes in a mutation. */
 #define NAME_LENGTH_BYTES_MAX 4u
@@ -81,8 +81,8 @@ inspect_command(void *context, const struct resp_call *call)
 	if (depends_on_size(call)) {
 		facts->reply_may_fail = true;
 	} else if (command->kind == KIND_PUBLISH) {
-		facts->reply_may_fail |=
-		    argument_bytes(call) > MESSAGE_BYTES_MAX;
+		facts->reply_may_fail |= !message_size_is_allowed(
+		    call->arguments[1], call->arguments[2]);
 	} else if (is_keyed_read(command)) {
 		facts->reply_may_fail |= read_may_fail(call);
 		facts->reads_without_touch |= call->session->is_no_touch &&

@@ -19,7 +19,8 @@
 #include "replicator/protocol/pubsub_message.h"
 
 #define INBOX_GAP_MS 2000u
-#define INBOX_BYTES_MAX ((size_t)16 << 20)
+/* A message of the largest size, and 8 MiB of other messages. */
+#define INBOX_BYTES_MAX ((size_t)24 << 20)
 
 struct inbox_item;
 struct state_coder;

@@ -8,8 +8,15 @@
 void
 outbox_init(struct outbox *outbox)
 {
-	outbox->bytes = 0;
+	*outbox = (struct outbox){0};
 	STAILQ_INIT(&outbox->items);
+}
+
+/* Returns 0 for NULL. */
+static size_t
+item_bytes(const struct outbox_item *item)
+{
+	return item != NULL ? sizeof(*item) + item->message.events.size : 0;
 }
 
 static void
@@ -18,7 +25,9 @@ drop_oldest(struct outbox *outbox)
 	struct outbox_item *item = STAILQ_FIRST(&outbox->items);
 
 	STAILQ_REMOVE_HEAD(&outbox->items, link);
-	outbox->bytes -= sizeof(*item) + item->message.events.size;
+	outbox->bytes -= item_bytes(item);
+	if (outbox->exempt == item)
+		outbox->exempt = NULL;
 	mem_free(item);
 }
 
@@ -38,10 +47,6 @@ outbox_add(struct outbox *outbox, const struct pubsub_message *message,
 
 	if (message->message_count == 0 && message->change_count == 0)
 		return;
-	while (outbox->bytes > 0 && outbox->bytes + bytes > OUTBOX_BYTES_MAX)
-		drop_oldest(outbox);
-	if (bytes > OUTBOX_BYTES_MAX)
-		return;
 	item = mem_resize(NULL, bytes);
 	*item = (struct outbox_item){.message = *message, .sent_ms = now_ms};
 	if (message->events.size > 0)
@@ -49,6 +54,14 @@ outbox_add(struct outbox *outbox, const struct pubsub_message *message,
 	item->message.events = slice_of(item + 1, message->events.size);
 	outbox->bytes += bytes;
 	STAILQ_INSERT_TAIL(&outbox->items, item, link);
+	for (;;) {
+		if (bytes >= item_bytes(outbox->exempt))
+			outbox->exempt = item;
+		if (outbox->bytes - item_bytes(outbox->exempt) <=
+		    OUTBOX_BYTES_MAX)
+			return;
+		drop_oldest(outbox);
+	}
 }
 
 void

@@ -3,7 +3,7 @@
  * has missed them: during a restart of its replicator, or of a connection.
  *
  * Threads  Pure.
- * Limits   OUTBOX_BYTES_MAX, for OUTBOX_MS.
+ * Limits   OUTBOX_BYTES_MAX and one item of any size, for OUTBOX_MS.
  */
 #ifndef REPLICATOR_PUBSUB_OUTBOX_H
 #define REPLICATOR_PUBSUB_OUTBOX_H
@@ -27,6 +27,8 @@ struct outbox_item {
 
 struct outbox {
 	size_t bytes;
+	/* A large item that does not count towards the limit, or NULL. */
+	const struct outbox_item *exempt;
 	STAILQ_HEAD(, outbox_item) items; /* the oldest first */
 };
 

@@ -35,7 +35,6 @@ send_to(struct relay *relay, const struct pubsub_message *message, uint64_t to)
 	struct replicator *replicator = relay->options.replicator;
 	size_t count = replicator_members(replicator, members);
 
-	buffer_clear(&relay->body, GATHERED_BYTES_MAX);
 	pubsub_message_encode(message, &relay->body);
 	for (size_t i = 0; i < count; i++) {
 		const struct replicator_member *member = &members[i];
@@ -47,6 +46,7 @@ send_to(struct relay *relay, const struct pubsub_message *message, uint64_t to)
 			replicator_send(replicator, member->server->id,
 			    ENVELOPE_PUBSUB, buffer_slice(&relay->body));
 	}
+	buffer_clear(&relay->body, GATHERED_BYTES_MAX);
 }
 
 /* Sends what is gathered; if that is nothing, how much there was before. */

@@ -26,7 +26,8 @@
 #include "common/base/status.h"
 
 #define RELAY_SILENCE_MS failure_timeout(SILENCE_OF_MEMBER, 2500)
-#define RELAY_WAITING_BYTES_MAX ((size_t)16 << 20)
+/* A message of the largest size, and 8 MiB of other messages. */
+#define RELAY_WAITING_BYTES_MAX ((size_t)24 << 20)
 
 struct applier;
 struct handover_end;

@@ -211,6 +211,7 @@ messages_publish(struct messages *messages, const struct message *message)
 		lost += !pubsub_stream_send(listener->stream,
 		    buffer_slice(&messages->scratch), &listener->has_lost_all);
 	}
+	buffer_clear(&messages->scratch, SCRATCH_BYTES_MAX);
 	if (lost > 0)
 		metrics_add(METRIC_MESSAGES_LOST, 0, 0, lost);
 	messages->on_message(messages->context, message);

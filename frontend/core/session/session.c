@@ -2,12 +2,20 @@
 
 #include <stdlib.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
+#include "common/net/stream_shared.h"
 #include "frontend/core/session/session_private.h"
 
 /* The queued events are counted again after this many new bytes. */
 #define EVENTS_CHECK_BYTES (1u << 20)
+
+/*
+ * The large messages that one client has not read: one of the largest size may
+ * arrive while it reads another.
+ */
+#define SHARED_EVENTS_BYTES_MAX (2 * (size_t)VALUE_BYTES_MAX)
 
 const bool session_moves[5][5] = {
     [SESSION_OPEN] = {[SESSION_LISTENING] = true,
@@ -124,7 +132,10 @@ session_push(struct session *session, struct slice event)
 		return true;
 	buffer_append_slice(stream_output(stream), event);
 	session->front->event_bytes += event.size;
-	if (stream_output_waiting(stream) <= SESSION_EVENTS_BYTES_MAX)
+	/* With RESP3, a subscriber may be reading the reply to a large GET. */
+	if (stream_output_waiting(stream) <=
+		SESSION_EVENTS_BYTES_MAX + session->replies.claim.bytes &&
+	    stream_shared_bytes(stream) <= SHARED_EVENTS_BYTES_MAX)
 		return true;
 	stream_tell_drained(stream);
 	return false;
@@ -163,13 +174,17 @@ find_slowest(struct front *front, const struct session *writing)
 {
 	struct session *slowest = NULL;
 	struct session *session;
-	size_t total = 0;
+	size_t shared = net_shared_bytes(front->net);
+	/* One message may exceed the budget, like one request or reply. */
+	size_t total = shared - u64_min(shared, VALUE_BYTES_MAX);
 	size_t most = 0;
 
 	TAILQ_FOREACH(session, &front->sessions, link) {
 		size_t bytes = unsent_events(session, writing);
 
 		total += bytes;
+		if (session->stream != NULL)
+			bytes += stream_shared_backlog(session->stream);
 		if (bytes > most) {
 			slowest = session;
 			most = bytes;

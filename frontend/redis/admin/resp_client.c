@@ -13,6 +13,7 @@
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
 #include "common/loop/loop.h"
+#include "common/net/stream_shared.h"
 #include "frontend/access/command_set.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/identity.h"
@@ -91,7 +92,8 @@ describe(const struct resp_server *server, const struct session *session,
 	const struct stream *stream = session->stream;
 	uint64_t now_ms = loop_now_ms(session->front->loop);
 	size_t input = stream_input(stream).size;
-	size_t waiting = stream_output_waiting(stream);
+	size_t waiting =
+	    stream_output_waiting(stream) + stream_shared_bytes(stream);
 	char command[METRICS_ROW_NAME_BYTES] = "NULL";
 	char peer[RESP_ADDRESS_BYTES_MAX];
 	char local[RESP_ADDRESS_BYTES_MAX];

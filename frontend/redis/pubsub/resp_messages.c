@@ -3,11 +3,13 @@
 #include "common/codec/glob.h"
 #include "common/handover/state_coder.h"
 #include "common/loop/loop.h"
+#include "common/net/stream_shared.h"
 #include "frontend/access/command_set.h"
 #include "frontend/core/eviction/evictor.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/reservations.h"
+#include "frontend/redis/commands/message_size.h"
 #include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/pubsub/notifier.h"
@@ -109,7 +111,7 @@ publishing(const struct resp_server *server)
 
 static void
 tell(struct resp_server *server, struct resp_subscriber *subscriber,
-    struct slice event)
+    const struct message_output *event)
 {
 	struct session *session = subscriber->resp->session;
 
@@ -118,19 +120,22 @@ tell(struct resp_server *server, struct resp_subscriber *subscriber,
 		return;
 	}
 	if (subscriber->resp == server->publisher) {
-		if (buffer_size(&subscriber->owed) <= SESSION_EVENTS_BYTES_MAX)
-			buffer_append_slice(&subscriber->owed, event);
+		if (buffer_size(&subscriber->owed.bytes) <=
+		    SESSION_EVENTS_BYTES_MAX)
+			message_output_append(&subscriber->owed, event);
 		return;
 	}
-	if (!session_push(session, event))
+	if (!message_output_push(event, session))
 		session_cut_off(session, publishing(server));
 	session_limit_events(session->front, publishing(server));
 }
 
 static void
-write_message(struct buffer *out, unsigned protocol, const struct topic *topic,
-    const struct message *message)
+write_message(struct message_output *event, unsigned protocol,
+    const struct topic *topic, const struct message *message,
+    struct shared_bytes **shared)
 {
+	struct buffer *out = &event->bytes;
 	bool has_pattern = topic->named.space == SUBSCRIPTION_PATTERN;
 
 	resp_write_push(out, protocol, 3 + has_pattern);
@@ -138,30 +143,31 @@ write_message(struct buffer *out, unsigned protocol, const struct topic *topic,
 	if (has_pattern)
 		resp_write_bulk(out, topic->named.name);
 	resp_write_bulk(out, message->channel);
-	resp_write_bulk(out, message->text);
+	message_output_add_text(event, message->text, shared);
 }
 
 /* Sends a message to all subscribers of a topic. */
 static void
 tell_topic(struct resp_server *server, const struct topic *topic,
-    const struct message *message)
+    const struct message *message, struct shared_bytes **shared)
 {
-	struct buffer events[2] = {{0}, {0}};
+	struct message_output events[2] = {0};
 	const struct hearing *hearing;
 
 	TAILQ_FOREACH(hearing, &topic->hearings, of_topic) {
 		bool is_resp3 = hearing->subscriber->resp->client.is_resp3;
-		struct buffer *event = &events[is_resp3];
+		struct message_output *event = &events[is_resp3];
 
 		if (!is_connected(hearing->subscriber) ||
 		    is_foreign_event(hearing->subscriber, message))
 			continue;
-		if (buffer_size(event) == 0)
-			write_message(event, is_resp3 ? 3 : 2, topic, message);
-		tell(server, hearing->subscriber, buffer_slice(event));
+		if (buffer_size(&event->bytes) == 0)
+			write_message(
+			    event, is_resp3 ? 3 : 2, topic, message, shared);
+		tell(server, hearing->subscriber, event);
 	}
-	buffer_deinit(&events[0]);
-	buffer_deinit(&events[1]);
+	message_output_deinit(&events[0]);
+	message_output_deinit(&events[1]);
 }
 
 static void
@@ -169,7 +175,8 @@ send_if_matching(const struct hearing *hearing, const struct message *message)
 {
 	struct resp_subscriber *subscriber = hearing->subscriber;
 	const struct named *named = &hearing->topic->named;
-	struct buffer event = {0};
+	struct message_output event = {0};
+	struct shared_bytes *shared = NULL;
 
 	if (!is_connected(subscriber) ||
 	    !(named->space == SUBSCRIPTION_PATTERN
@@ -177,9 +184,10 @@ send_if_matching(const struct hearing *hearing, const struct message *message)
 		    : slice_equal)(named->name, message->channel))
 		return;
 	write_message(&event, subscriber->resp->client.is_resp3 ? 3 : 2,
-	    hearing->topic, message);
-	tell(subscriber->resp->tcp->resp, subscriber, buffer_slice(&event));
-	buffer_deinit(&event);
+	    hearing->topic, message, &shared);
+	tell(subscriber->resp->tcp->resp, subscriber, &event);
+	message_output_deinit(&event);
+	shared_bytes_release(shared);
 }
 
 void
@@ -254,13 +262,13 @@ is_published(enum subscription kind, struct slice name)
 /* Sends the message to a topic's subscribers, or ends them if it was lost. */
 static void
 deliver(struct resp_server *server, const struct topic *topic,
-    const struct message *message)
+    const struct message *message, struct shared_bytes **shared)
 {
 	const struct hearing *hearing;
 	unsigned count = 0;
 
 	if (message->loss == MESSAGE_NOT_LOST) {
-		tell_topic(server, topic, message);
+		tell_topic(server, topic, message, shared);
 		return;
 	}
 	TAILQ_FOREACH(hearing, &topic->hearings, of_topic)
@@ -276,6 +284,7 @@ resp_on_message(void *context, const struct message *message)
 	const struct topic *topic = subscribers_find(subscribers,
 	    message->is_sharded ? SUBSCRIPTION_SHARDED : SUBSCRIPTION_CHANNEL,
 	    message->channel);
+	struct shared_bytes *shared = NULL;
 
 	if (message->client != 0) {
 		trackers_on_message(server->tcp->trackers, message);
@@ -293,12 +302,13 @@ resp_on_message(void *context, const struct message *message)
 		    server->tcp->front->reservations, message)))
 		return;
 	if (topic != NULL)
-		deliver(server, topic, message);
-	if (message->is_sharded)
-		return;
-	TAILQ_FOREACH(topic, &subscribers->patterns, link)
-		if (glob_matches(topic->named.name, message->channel))
-			deliver(server, topic, message);
+		deliver(server, topic, message, &shared);
+	if (!message->is_sharded) {
+		TAILQ_FOREACH(topic, &subscribers->patterns, link)
+			if (glob_matches(topic->named.name, message->channel))
+				deliver(server, topic, message, &shared);
+	}
+	shared_bytes_release(shared);
 }
 
 /* Publishing */
@@ -323,11 +333,12 @@ resp_messages_settle(struct resp *resp)
 	struct resp_subscriber *subscriber = resp->subscriber;
 	struct session *session = resp->session;
 
-	if (subscriber == NULL || buffer_size(&subscriber->owed) == 0)
+	if (subscriber == NULL || buffer_size(&subscriber->owed.bytes) == 0)
 		return;
-	if (!session_push(session, buffer_slice(&subscriber->owed)))
+	if (!message_output_push(&subscriber->owed, session))
 		stream_close(session->stream);
-	buffer_clear(&subscriber->owed, 0);
+	message_output_deinit(&subscriber->owed);
+	session_limit_events(session->front, session);
 }
 
 /*
@@ -362,9 +373,8 @@ resp_run_publish(struct resp_call *call)
 	    .channel = call->arguments[1],
 	    .text = call->arguments[2]};
 
-	if (message.channel.size + message.text.size > MESSAGE_BYTES_MAX)
-		return resp_refuse(call, "ERR a message has at most %u bytes",
-		    MESSAGE_BYTES_MAX);
+	if (!message_size_is_allowed(message.channel, message.text))
+		return resp_refuse(call, MESSAGE_SIZE_ERROR);
 	if (!call->is_published)
 		resp_publish(resp, &message);
 	resp_write_integer(call->out,

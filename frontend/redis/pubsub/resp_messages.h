@@ -7,10 +7,9 @@
  * A subscribed client uses a separate protocol table (redis_listener_protocol),
  * so the requests of other clients need no pub/sub checks.
  *
- * Limits     MESSAGE_BYTES_MAX, so that no single message overflows the output
- *            of a subscriber that keeps up. A subscriber that reads too slowly
- *            is disconnected: session.h has the limits. client_memory.h bounds
- *            subscriptions.
+ * Limits     Those of message_size.h. A subscriber that reads too slowly is
+ *            disconnected (session.h), but not for a single large message
+ *            (message_output.h). client_memory.h bounds subscriptions.
  */
 #ifndef FRONTEND_REDIS_PUBSUB_RESP_MESSAGES_H
 #define FRONTEND_REDIS_PUBSUB_RESP_MESSAGES_H
@@ -20,8 +19,6 @@
 
 #include "frontend/core/messaging/messages.h"
 #include "frontend/redis/pubsub/notifier.h"
-
-#define MESSAGE_BYTES_MAX (8u << 20)
 
 struct front;
 struct resp;

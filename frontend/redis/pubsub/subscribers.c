@@ -39,7 +39,7 @@ resp_subscriber_close(
 	for (unsigned i = 0; i < SUBSCRIPTION_KINDS; i++)
 		CHECK(subscriber->counts[i] == 0);
 	TAILQ_REMOVE(&subscribers->all, subscriber, link);
-	buffer_deinit(&subscriber->owed);
+	message_output_deinit(&subscriber->owed);
 	mem_free(subscriber);
 }
 

@@ -18,6 +18,7 @@
 #include "common/base/slice.h"
 #include "common/codec/name_table.h"
 #include "frontend/core/messaging/messages.h"
+#include "frontend/redis/pubsub/message_output.h"
 
 struct resp;
 struct resp_subscriber;
@@ -49,7 +50,7 @@ struct resp_subscriber {
 	/*
 	 * Messages from the client to itself, held until its reply is written.
 	 */
-	struct buffer owed;
+	struct message_output owed;
 	uint64_t judged_ms; /* when its ACL was last checked */
 	uint32_t rights; /* identity.changes at that check */
 	TAILQ_ENTRY(resp_subscriber) link;

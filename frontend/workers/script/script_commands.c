@@ -8,6 +8,7 @@
 #include "common/command/batch.h"
 #include "common/ipc/script_message.h"
 #include "frontend/core/session/refusals.h"
+#include "frontend/redis/commands/message_size.h"
 #include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_results.h"
@@ -288,6 +289,10 @@ publish(struct script_commands *commands, struct resp_call *call)
 	size_t before = client->is_multi ? 0 : buffer_size(client->published);
 
 	commands->has_effects = true;
+	if (!message_size_is_allowed(publication.channel, publication.text)) {
+		(void)resp_refuse_limit(call, MESSAGE_SIZE_ERROR);
+		return;
+	}
 	if (before + publication.channel.size + publication.text.size >
 	    SCRIPT_PUBLISHED_BYTES_MAX) {
 		(void)resp_refuse_limit(call,

@@ -20,7 +20,7 @@
 /* ACL denials beyond this size are not reported for ACL LOG. */
 #define SCRIPT_REFUSALS_BYTES_MAX (64u << 10)
 /* The size of all pub/sub messages that one round may publish. */
-#define SCRIPT_PUBLISHED_BYTES_MAX (8u << 20)
+#define SCRIPT_PUBLISHED_BYTES_MAX (32u << 20)
 /* Calls beyond this size are counted for MONITOR, but not listed. */
 #define SCRIPT_CALLED_BYTES_MAX (2u << 20)
 

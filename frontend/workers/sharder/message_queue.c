@@ -28,14 +28,25 @@ message_queue_push(
 	size_t bytes_max =
 	    memory_budget(BUDGET_MESSAGE_QUEUE, MESSAGE_QUEUE_BYTES_MAX);
 	struct message_cursor kept = queue->start;
+	size_t before = buffer_size(&queue->bytes);
+	uint64_t number = queue->end.count++;
 	struct slice rest;
+	size_t size;
 
 	shard_message_encode(message, &queue->bytes);
 	rest = buffer_slice(&queue->bytes);
-	queue->end.offset = queue->start.offset + rest.size;
-	queue->end.count++;
-	while (rest.size > bytes_max && kept.count + 1 < queue->end.count)
+	size = rest.size - before;
+	queue->end.offset += size;
+	for (;;) {
+		if (size >= queue->exempt_bytes ||
+		    queue->exempt_number < kept.count) {
+			queue->exempt_number = number;
+			queue->exempt_bytes = size;
+		}
+		if (rest.size - queue->exempt_bytes <= bytes_max)
+			break;
 		step_over(&rest, &kept);
+	}
 	message_queue_trim(queue, kept);
 }
 

@@ -5,7 +5,8 @@
  * lags by more than the limit loses the oldest messages, and delays no other.
  *
  * Limits  MESSAGE_QUEUE_BYTES_MAX, or less under a small `memory.limit`. One
- *         message may exceed that.
+ *         large message does not count, so it displaces no others, and the
+ *         next ones do not displace it.
  */
 #ifndef FRONTEND_WORKERS_SHARDER_MESSAGE_QUEUE_H
 #define FRONTEND_WORKERS_SHARDER_MESSAGE_QUEUE_H
@@ -29,6 +30,9 @@ struct message_queue {
 	struct buffer bytes; /* encoded messages, from `start` to `end` */
 	struct message_cursor start;
 	struct message_cursor end;
+	/* The message that does not count, unless it precedes `start`: */
+	uint64_t exempt_number;
+	size_t exempt_bytes;
 };
 
 void message_queue_deinit(struct message_queue *queue);

@@ -163,12 +163,12 @@ what_waits_is_bounded(void)
 		inbox_take(&inbox);
 		kept++;
 	}
-	CU_ASSERT_EQUAL(kept, 15);
+	CU_ASSERT_EQUAL(kept, 23);
 	/* A larger message passes, and reveals the loss. */
 	message.events = slice_of(bytes, 2 * INBOX_BYTES_MAX);
 	inbox_add(&inbox, &message, 0);
 	CU_ASSERT_EQUAL(inbox_next(&inbox, INBOX_GAP_MS, &next), INBOX_READY);
-	CU_ASSERT_EQUAL(inbox.lost, 85);
+	CU_ASSERT_EQUAL(inbox.lost, 77);
 	inbox_deinit(&inbox);
 	mem_free(bytes);
 }

@@ -550,7 +550,7 @@ messages_are_told_of_those_that_had_room(void)
 	/* One that publishes too much has done nothing at all. */
 	add(&fixture, 1,
 	    "local text = string.rep('x', 1048576) redis.call('set', 'k', 1) "
-	    "for i = 1, 9 do redis.pcall('publish', 'a', text) end");
+	    "for i = 1, 33 do redis.pcall('publish', 'a', text) end");
 	reply = run(&fixture);
 	script_result_take(&reply, &result);
 	CU_ASSERT_TRUE(

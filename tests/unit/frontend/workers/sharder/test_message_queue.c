@@ -62,12 +62,25 @@ a_lagging_cursor_loses_the_oldest(void)
 
 	for (const char *name = "abcde"; *name != '\0'; name++)
 		push_sized(&queue, *name, MESSAGE_QUEUE_BYTES_MAX / 3);
-	CU_ASSERT(buffer_size(&queue.bytes) <= MESSAGE_QUEUE_BYTES_MAX);
-	CU_ASSERT_EQUAL(message_queue_skip_dropped(&queue, &cursor), 3);
+	CU_ASSERT_EQUAL(message_queue_skip_dropped(&queue, &cursor), 2);
+	expect_batch(&queue, &cursor, "c");
+	message_queue_deinit(&queue);
+}
+
+static void
+one_large_message_does_not_count(void)
+{
+	struct message_queue queue = {0};
+	struct message_cursor cursor = {0};
+
+	push_sized(&queue, 'a', 5);
+	push_sized(&queue, 'b', MESSAGE_QUEUE_BYTES_MAX + 1);
+	push_sized(&queue, 'c', 5);
+	CU_ASSERT_EQUAL(message_queue_skip_dropped(&queue, &cursor), 0);
+	push_sized(&queue, 'd', MESSAGE_QUEUE_BYTES_MAX);
+	CU_ASSERT_EQUAL(message_queue_skip_dropped(&queue, &cursor), 2);
+	expect_batch(&queue, &cursor, "c");
 	expect_batch(&queue, &cursor, "d");
-	push_sized(&queue, 'f', MESSAGE_QUEUE_BYTES_MAX + 1);
-	CU_ASSERT_EQUAL(message_queue_skip_dropped(&queue, &cursor), 1);
-	expect_batch(&queue, &cursor, "f");
 	message_queue_deinit(&queue);
 }
 
@@ -79,7 +92,7 @@ a_small_memory_limit_shortens_the_queue(void)
 	memory_budget_set_share((uint64_t)64 << 20);
 	for (int i = 0; i < 8; i++)
 		push_sized(&queue, 'a', 1000000);
-	CU_ASSERT_EQUAL(queue.end.count - queue.start.count, 4);
+	CU_ASSERT_EQUAL(queue.end.count - queue.start.count, 5);
 	memory_budget_set_share(UINT64_MAX);
 	message_queue_deinit(&queue);
 }
@@ -90,6 +103,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(each_cursor_gets_every_message_once),
 	    SUITE_CASE(a_lagging_cursor_loses_the_oldest),
+	    SUITE_CASE(one_large_message_does_not_count),
 	    SUITE_CASE(a_small_memory_limit_shortens_the_queue),
 	};
 
