@@ -291,6 +291,7 @@ test-mixed: deps-upgrade ## test clusters that mix the previous release with thi
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_queue_credit
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_shards
 	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_old_members
+	@KVSTORE_BUILD=$(BUILD) ./tests/upgrade/test_raised_limits
 
 test-floor: deps-upgrade ## raise the stores and clusters of every release to the floor
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs test-programs
