@@ -97,11 +97,11 @@ help-all: #! list all targets
 help help-all:
 	@awk -F ':[^#]*#[#!] ' '/^[a-z0-9-]+:[^#]*#$(MARK) / { \
 	    group = /^(run|build|install|image|deb|tarball)/ ? 1 : \
-		/^(test|gate|test-all|test-release):/ ? 2 : /^(test|unit)/ ? 4 : \
-		/^(torture|fuzz)/ ? 5 : /^bench/ ? 6 : 3; \
+		/^(test|gate|test-all|test-release):/ ? 2 : \
+		/^(unit|torture|fuzz|bench)/ ? 4 : 3; \
 	    rows[group] = rows[group] sprintf("  %-19s %s\n", $$1, $$2) } \
 	    END { count = split("Getting started,The four levels of tests," \
-		"Development,Other tests,Stress tests and fuzzing,Benchmarks", \
+		"Development,Other tests and benchmarks", \
 		headings, ","); \
 	    for (i = 1; i <= count; i++) \
 		if (rows[i] != "") \

@@ -6,6 +6,7 @@
 # A selection is a suite of tests/suite.txt, a directory below tests/ such as
 # "unit" or "tests/system/redis", or the path of one test. The default is all
 # suites. --list prints the tests instead. The suite "alone" runs last, serially.
+# PART=2/4 takes the second of four parts of the selection, of similar duration.
 #
 # Each test is a process of its own; its output is shown only if it fails.
 # Its line has its duration, and the CPU time of all its processes.
@@ -18,6 +19,8 @@ build=$1
 shift
 logs=$build/test-logs
 stalls=$build/tests/support/nodes/stalls.so
+part=${PART:-1/1}
+unset PART # a test may call this script too
 timeout_s=900
 suites='quick heavy gate full alone'
 export KVSTORE_BUILD="$build"
@@ -69,7 +72,9 @@ select_tests() {
 			find_tests "${path%.c}.c" 2>/dev/null | grep . ||
 			    echo "0 named $selection"
 		fi
-	done | sort -k 1,1nr -k 3 | uniq | cut -d ' ' -f 2,3
+	done | LC_ALL=C sort -k 1,1nr -k 3 | uniq |
+	    awk -v part="${part%/*}" -v parts="${part#*/}" \
+		'(NR - 1) % parts + 1 == part { print $2, $3 }'
 }
 
 # Runs a program in a network of its own, which no other host can reach.

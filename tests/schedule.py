@@ -11,6 +11,7 @@ import os
 import subprocess
 import sys
 import time
+from collections.abc import Callable, Iterable
 
 CPUS = os.sched_getaffinity(0)
 JOBS_MIN = len(CPUS) + 1
@@ -59,21 +60,29 @@ class IdleMeter:
         return share > IDLE_SHARE
 
 
-def main():
-    meter, whole_run = IdleMeter(), IdleMeter()
+def run_jobs(start: Callable, items: Iterable) -> None:
+    """`start(item)` returns a job with Popen's poll(), or None to skip it."""
+    meter = IdleMeter()
     running = []
-    for word in sys.stdin.read().split():
+    for item in items:
         while True:
             running = [job for job in running if job.poll() is None]
             if len(running) < JOBS_MIN or (
                     meter.was_idle() and len(running) < JOBS_MAX):
                 break
             time.sleep(POLL_S)
-        running.append(subprocess.Popen([*sys.argv[1:], word],
-                                        stdin=subprocess.DEVNULL))
+        if job := start(item):
+            running.append(job)
         meter.restart()
-    for job in running:
-        job.wait()
+    while running := [job for job in running if job.poll() is None]:
+        time.sleep(POLL_S)
+
+
+def main():
+    whole_run = IdleMeter()
+    run_jobs(lambda word: subprocess.Popen([*sys.argv[1:], word],
+                                           stdin=subprocess.DEVNULL),
+             sys.stdin.read().split())
     print("The CPUs were idle for %.0f %% of the parallel run." % (
         100 * whole_run.idle_share()))
 

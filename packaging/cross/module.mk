@@ -62,8 +62,8 @@ QEMU := $(CROSS)/qemu
 CROSS_TESTS = $(shell ./tests/run.sh $(CROSS)/release --list \
     $(or $(TESTS),$(EMULATED_TESTS)))
 
-.PHONY: test-cross
-test-cross: deps-emulated cross-programs ## test the arm64 programs under qemu-user (needs root; TESTS=paths)
+.PHONY: emulated-tests
+emulated-tests: deps-emulated cross-programs
 	@packaging/cross/unpack.sh $(HOST_ARCHITECTURE) $(QEMU) qemu-user-static
 	@$(MAKE) $(QUIET) -j$$(nproc) $(CROSS_FLAGS) \
 	    $(TEST_HELPERS:$(BUILD)/%=$(CROSS)/release/%) \

@@ -61,20 +61,14 @@ $(COUNTS_STAMP):
 $(OBJECTS): $(COUNTS_STAMP)
 endif
 
-.PHONY: optimized profile-coverage profile test-optimized
+.PHONY: optimized profile-coverage profile
 optimized: deps-build ## build the programs of the packages, in build/optimized/bin
 	@$(MAKE) $(QUIET) -j$$(nproc) MODE=optimized image-programs profile-coverage
 
 profile-coverage: $(PROGRAMS)
 	@$(if $(PROFILE),packaging/profile/coverage.sh $(COUNTS))
 
-profile: bench-bullmq-deps build ## train this compiler's profile for the packages
+profile: deps-bench-bullmq build ## train this compiler's profile for the packages
 	@$(MAKE) $(QUIET) $(PEER_CLIENTS)
 	@$(MAKE) $(QUIET) -j$$(nproc) MODE=training $(TRAINED_PROGRAMS)
 	@./tests/bench/train_profile.py $(BUILD) $(COMPILER) $(TRAINED_PROGRAMS)
-
-test-optimized: deps-test ## test that the packaged programs are optimized, and sandboxed
-	@$(MAKE) $(QUIET) image tarball ARCHITECTURES=$(HOST_ARCHITECTURE)
-	@./tests/packages/test_optimized $(COMPILER) \
-	    $(IMAGE:.tar=-$(HOST_ARCHITECTURE).tar) \
-	    $$(ls -t build/kvstore-*.tar.gz | head -n 1)

@@ -82,7 +82,8 @@ def measure(test: unittest.TestCase) -> None:
              for name in pids}
     test.assertEqual(read_activity(nodes), activity)
     test.assertTrue(have_equal_maps(nodes))
-    print("%d shards agree on the map, wrote no row and logged nothing" % count)
+    print("count: %d shards agree on the map, wrote no row and logged nothing" %
+          count)
     for name in pids:
         print("%-8s %6.2f %% of a core and %5.1f MiB for each shard" %
               (name, 100 * cores[name] / count,

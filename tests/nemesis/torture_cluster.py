@@ -72,6 +72,7 @@ def main():
                         sum(row.unknown for row in rows),
                         len(rows) - len(bad), len(bad),
                         "".join(" %d" % seed for seed in bad)))
+    print("count: %d operations" % sum(row.done for row in rows))
     if bad:
         print("see %s; again: SEED=%d RUNS=1 (and the same kind of cluster: "
               "torn_round.py)" % (KEEP, bad[0]))

@@ -38,7 +38,8 @@ all="$test $image python3-xxhash python3-redis python3-yaml prometheus
 emulated="$test $image python3-redis python3-xxhash python3-yaml iproute2"
 # For newer_servers.sh, where Debian's version is recent enough.
 valkey='valkey-server'
-torture="$node redis-server e2fsprogs iproute2"
+# tests/release/main.py itself.
+runner='python3 git iproute2'
 ext4="$unit e2fsprogs"
 moving="$node redis-server openssl"
 # The S3 servers come from s3_servers.sh. promtool evaluates an alert.
@@ -110,7 +111,7 @@ lint="$node git clang-tidy shellcheck flake8 node-typescript
 # Pages in a browser, one of them behind a proxy.
 page="$build python3 chromium nginx-light nodejs"
 
-known='build run unit node test all torture ext4 moving upgrade deb packages
+known='build run unit node test all runner ext4 moving upgrade deb packages
     bare torn images bench manual engine peers cluster clients queues fuzz fmt
     tidy lint page valkey bullmq chart image cross sysroot emulated dockerfile
     release_0_1 s3 vectors search ccache'

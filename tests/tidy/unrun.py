@@ -14,6 +14,7 @@ from collections.abc import Iterator
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
+from release import table
 from suite import PATH as SUITE, Entry, read_lines
 
 # run.sh finds the tests in these directories. Any other needs its own command.
@@ -62,7 +63,7 @@ def check_file(path: str, recipes: str) -> Iterator[str]:
         yield "%s:1: is not executable" % path
     if not SEARCHED.match(path) and not re.search(
             re.escape(path.removesuffix(".c")) + r"(?!\w)", recipes):
-        yield "%s:1: no make target runs this test" % path
+        yield "%s:1: no row of %s runs this test" % (path, table.PATH)
 
 
 def base_lists(module: ast.Module) -> Iterator[list[ast.expr]]:
@@ -179,10 +180,37 @@ def check_suite(modules: Modules) -> Iterator[str]:
             path, case, SUITE)
 
 
+def check_rows(rows: list[table.Row]) -> Iterator[str]:
+    for row in rows:
+        if row.seconds > table.SECONDS_MAX:
+            yield "%s:1: %s takes more than %d s; split it" % (
+                table.PATH, row.name, table.SECONDS_MAX)
+        for path in re.findall(r"tests/[\w/.]+", row.command):
+            if not os.path.exists(path) and not os.path.exists(path + ".c"):
+                yield "%s:1: %s does not exist" % (table.PATH, path)
+
+
+def check_selections(path: str, module: ast.Module,
+                     rows: list[table.Row]) -> Iterator[str]:
+    """Rows that divide a test by naming its cases must name all of them."""
+    selections = [re.findall(r" ([A-Z][\w.]*)",
+                             row.torture_command(()).partition(path)[2])
+                  for row in rows if path in row.named_tests()]
+    if SEARCHED.match(path) or not selections or not all(selections):
+        return
+    named = set().union(*selections)
+    for node in classes_of(module):
+        for case in cases_of(node):
+            if not named & {node.name, node.name + "." + case.name}:
+                yield "%s:%d: no row of %s names this case" % (
+                    path, case.lineno, table.PATH)
+
+
 def findings() -> Iterator[str]:
-    recipes = "".join(map(read, list_files(
-        "Makefile", "*.mk", "tests/torture/proofs")))
+    recipes = "".join(map(read, list_files("Makefile", "*.mk")))
     recipes = re.sub(r"(?m)^#.*", "", recipes).replace("\\\n", " ")
+    rows = table.read_rows()
+    recipes += "\n".join(row.command for row in rows)
     paths = list_files("tests")
     modules = {path: ast.parse(read(path), path) for path in paths
                if path.endswith(".py") or
@@ -192,8 +220,10 @@ def findings() -> Iterator[str]:
     for path, module in modules.items():
         yield from check_definitions(path, module)
         yield from check_skips(path, module, recipes)
+        yield from check_selections(path, module, rows)
     yield from check_classes(modules)
     yield from check_suite(modules)
+    yield from check_rows(rows)
 
 
 if __name__ == "__main__":
