@@ -14,6 +14,7 @@
 #include "common/base/rng.h"
 #include "common/command/key_space.h"
 #include "common/types/elements.h"
+#include "storaged/apply/bucket_resize.h"
 #include "storaged/apply/bucket_search.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/inline_value.h"
@@ -126,9 +127,9 @@ change_one(struct bucket_change *change, struct slice mutation,
 		if (large_buckets_change_one(change, bucket, mutation, &edit,
 			result, err) != STATUS_OK)
 			return err->code;
-		if (!large_buckets_are_full(change, *result))
+		if (!bucket_resize_may_double(change, *result))
 			break;
-		if (large_buckets_double(change, err) != STATUS_OK)
+		if (bucket_resize_double(change, err) != STATUS_OK)
 			return err->code;
 	}
 	if (*result == GROUP_APPLIED) {
@@ -315,7 +316,7 @@ change_bucketed(
 		return STATUS_OK;
 	if (change->large.count > 0) {
 		if (sparse_hash_convert(change, err) != STATUS_OK ||
-		    large_buckets_fit(change, err) != STATUS_OK)
+		    bucket_resize_fit(change, err) != STATUS_OK)
 			return err->code;
 		open_head_write(step, &change->large, deadline_ms);
 		return STATUS_OK;

@@ -7,23 +7,10 @@
 #include "common/codec/append.h"
 #include "common/command/limits.h"
 #include "common/types/hash_fields.h"
+#include "storaged/apply/bucket_resize.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_nodes.h"
 #include "storaged/apply/part_prefetch.h"
-#include "storaged/apply/write_limits.h"
-
-/* The most bucket splits that a command may add to separate large elements. */
-#define SPLITS_MAX 4096u
-
-/* The elements of a packed value; none if it is empty. */
-static struct packed
-open_bucket(const struct bucket_change *change, struct slice value)
-{
-	struct packed packed = {.type = change->large.type};
-
-	(void)packed_open(value, &packed);
-	return packed;
-}
 
 static struct part_id
 part_of(const struct bucket_change *change, uint32_t bucket)
@@ -113,74 +100,9 @@ bucket_row_encode(const struct bucket_change *change, enum value_type encoding,
 	return packed_finish(row->bytes, row->size, encoding, row->count);
 }
 
-/* Makes two buckets of one: then there is one more. */
-static enum status
-halve(struct bucket_change *change, struct error *err)
-{
-	uint32_t buckets = change->large.buckets + 1;
-	struct halves halves = large_halves(buckets);
-	struct slice value;
-	struct packed rest;
-	struct element element;
-	struct bucket_row rows[2];
-
-	change->large.buckets = buckets;
-	if (halves.first < large_sparse_end(&change->large))
-		return STATUS_OK;
-	if (large_buckets_read(change, halves.first, &value, err) != STATUS_OK)
-		return err->code;
-	rest = open_bucket(change, value);
-	if (rest.count == 0)
-		return STATUS_OK;
-	rows[0] = bucket_row_begin(change, value.size);
-	rows[1] = bucket_row_begin(change, value.size);
-	while (packed_next(&rest, &element)) {
-		uint32_t hash = large_hash(change->large.seed, element.member);
-
-		bucket_row_add(change, &rows[hash >= halves.second], &element);
-	}
-	if (rows[1].count == 0)
-		return STATUS_OK;
-	large_buckets_write(change, halves.first,
-	    bucket_row_encode(change, rest.type, &rows[0]), true);
-	large_buckets_write(change, halves.second,
-	    bucket_row_encode(change, rest.type, &rows[1]), false);
-	return STATUS_OK;
-}
-
-enum status
-large_buckets_double(struct bucket_change *change, struct error *err)
-{
-	const struct arena_mark mark = arena_mark(change->step->memory);
-
-	for (uint32_t i = change->large.buckets; i > 0; i--) {
-		change->splits++;
-		if (halve(change, err) != STATUS_OK)
-			return err->code;
-		arena_rewind(change->step->memory, &mark);
-	}
-	return STATUS_OK;
-}
-
-enum status
-large_buckets_separate(struct bucket_change *change, struct error *err)
-{
-	const struct arena_mark mark = arena_mark(change->step->memory);
-
-	for (; change->splits < SPLITS_MAX &&
-	     write_limits_find_oversize(change->step);
-	     change->splits++) {
-		if (halve(change, err) != STATUS_OK)
-			return err->code;
-		arena_rewind(change->step->memory, &mark);
-	}
-	return STATUS_OK;
-}
-
-/* Writes the elements to new buckets, which are in the range of hashes. */
-static void
-write_new(const struct bucket_change *change, struct packed value,
-    uint64_t start, uint64_t end)
+void
+large_buckets_distribute(const struct bucket_change *change,
+    struct packed value, uint64_t start, uint64_t end)
 {
 	uint32_t count;
 	const struct bucket_element *sorted =
@@ -204,124 +126,13 @@ write_new(const struct bucket_change *change, struct packed value,
 	}
 }
 
-enum status
-large_buckets_scatter(
-    struct bucket_change *change, size_t *size, struct error *err)
-{
-	uint32_t bucket = (uint32_t)large_sparse_end(&change->large);
-	uint64_t end = large_bucket_end(change->large.buckets, bucket);
-	struct slice value;
-
-	if (large_buckets_read(change, bucket, &value, err) != STATUS_OK)
-		return err->code;
-	*size = value.size;
-	change->large.sparse_buckets = (uint32_t)(end / SPARSE_BUCKET_HASHES);
-	if (value.size == 0)
-		return STATUS_OK;
-	value = arena_dup(change->step->memory, value);
-	large_buckets_write(change, bucket, SLICE_EMPTY, true);
-	write_new(change, open_bucket(change, value), bucket, end);
-	return STATUS_OK;
-}
-
-/* Converts both buckets if one has deadlines, and returns their encoding. */
-static enum value_type
-unify(const struct bucket_change *change, struct slice values[2])
-{
-	if (!hash_has_deadlines(change->large.type, values[0]) &&
-	    !hash_has_deadlines(change->large.type, values[1]))
-		return change->large.type;
-	for (int i = 0; i < 2; i++)
-		values[i] = hash_fields_convert(open_bucket(change, values[i]),
-		    VALUE_TIMED_HASH, 0, change->step->memory);
-	return VALUE_TIMED_HASH;
-}
-
-/*
- * Makes one bucket of two: then there is one less. False in *is_joined if that
- * would be too large.
- */
-static enum status
-join(struct bucket_change *change, bool *is_joined, struct error *err)
-{
-	struct halves halves = large_halves(change->large.buckets);
-	struct slice values[2] = {0};
-	enum value_type encoding;
-	struct bucket_row row;
-	size_t size;
-
-	*is_joined = true;
-	/* The sparse buckets must end at a boundary of the others. */
-	if (halves.second == large_sparse_end(&change->large) &&
-	    large_buckets_scatter(change, &size, err) != STATUS_OK)
-		return err->code;
-	if (halves.second < large_sparse_end(&change->large)) {
-		change->large.buckets--;
-		return STATUS_OK;
-	}
-	if (large_buckets_read(change, halves.second, &values[1], err) !=
-	    STATUS_OK)
-		return err->code;
-	if (values[1].size == 0) {
-		change->large.buckets--;
-		return STATUS_OK;
-	}
-	/* The value is borrowed only until the next lookup. */
-	values[1] = arena_dup(change->step->memory, values[1]);
-	if (large_buckets_read(change, halves.first, &values[0], err) !=
-	    STATUS_OK)
-		return err->code;
-	encoding = unify(change, values);
-	*is_joined = values[0].size + values[1].size <= VALUE_BYTES_MAX;
-	if (!*is_joined)
-		return STATUS_OK;
-	change->large.buckets--;
-	row = bucket_row_begin(change, values[0].size + values[1].size);
-	for (int i = 0; i < 2; i++) {
-		const struct packed packed = open_bucket(change, values[i]);
-
-		bucket_row_add_all(&row, &packed);
-	}
-	large_buckets_write(change, halves.first,
-	    packed_finish(row.bytes, row.size, encoding, row.count), true);
-	large_buckets_write(change, halves.second, SLICE_EMPTY, true);
-	return STATUS_OK;
-}
-
 void
 large_buckets_make(struct bucket_change *change, struct packed value)
 {
 	change->large.count = value.count;
 	change->large.bytes = value.elements.size;
 	change->large.buckets = large_buckets(value.count, value.elements.size);
-	write_new(change, value, 0, UINT64_MAX);
-}
-
-enum status
-large_buckets_fit(struct bucket_change *change, struct error *err)
-{
-	uint32_t wanted =
-	    large_buckets(change->large.count, change->large.bytes);
-	struct arena_mark mark;
-	bool is_joined = true;
-
-	if (change->large.sparse_buckets > 0 && wanted < SPARSE_WANTED_MIN)
-		wanted = SPARSE_WANTED_MIN;
-	if (change->large.buckets >= wanted &&
-	    change->large.buckets / 4 <= wanted)
-		return STATUS_OK;
-	mark = arena_mark(change->step->memory);
-	while (change->large.buckets < wanted) {
-		if (halve(change, err) != STATUS_OK)
-			return err->code;
-		arena_rewind(change->step->memory, &mark);
-	}
-	while (is_joined && change->large.buckets / 4 > wanted) {
-		if (join(change, &is_joined, err) != STATUS_OK)
-			return err->code;
-		arena_rewind(change->step->memory, &mark);
-	}
-	return STATUS_OK;
+	large_buckets_distribute(change, value, 0, UINT64_MAX);
 }
 
 /*
@@ -340,7 +151,7 @@ is_overfull(
 
 	if (value.size + size <= VALUE_BYTES_MAX || !elements_add_bytes(list))
 		return false;
-	rest = open_bucket(change, value);
+	rest = large_buckets_open(change, value);
 	named = elements_named(list);
 	while (packed_next(&rest, &element))
 		if (!packed_find(&named, element.member, &found))
@@ -375,7 +186,7 @@ large_buckets_change_one(struct bucket_change *change, uint32_t bucket,
 	}
 	if (!edit->is_change)
 		return STATUS_OK;
-	before = open_bucket(change, old);
+	before = large_buckets_open(change, old);
 	change->large.count += edit->count - (uint64_t)before.count;
 	change->removed_count += u64_excess(before.count, edit->count);
 	change->large.bytes +=
@@ -452,16 +263,6 @@ large_buckets_finish(const struct bucket_change *change,
 	return bucket_row_finish(change, &row);
 }
 
-bool
-large_buckets_are_full(
-    const struct bucket_change *change, enum group_result result)
-{
-	return result == GROUP_REFUSED &&
-	    change->step->reply.reason == ELEMENTS_TOO_LARGE &&
-	    change->step->evaluation->rules > LARGE_RULES &&
-	    change->splits + change->large.buckets <= SPLITS_MAX;
-}
-
 /*
  * Applies the part for one bucket, or for several after a split: two large
  * elements may not fit in one.
@@ -473,10 +274,10 @@ change_part(struct bucket_change *change, uint32_t bucket, struct slice part,
 	if (large_buckets_change_one(change, bucket, part, edit, result, err) !=
 	    STATUS_OK)
 		return err->code;
-	if (!large_buckets_are_full(change, *result))
+	if (!bucket_resize_may_double(change, *result))
 		return STATUS_OK;
 	*result = GROUP_APPLIED;
-	if (large_buckets_double(change, err) != STATUS_OK ||
+	if (bucket_resize_double(change, err) != STATUS_OK ||
 	    large_buckets_change(change, part, result, err) != STATUS_OK)
 		return err->code;
 	edit->is_change = change->step->reply.affected;

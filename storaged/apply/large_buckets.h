@@ -30,6 +30,16 @@ struct bucket_change {
 	uint64_t removed_count; /* of elements, by this command */
 };
 
+/* The elements of a packed value; none if it is empty. */
+static inline struct packed
+large_buckets_open(const struct bucket_change *change, struct slice value)
+{
+	struct packed packed = {.type = change->large.type};
+
+	(void)packed_open(value, &packed);
+	return packed;
+}
+
 /* Elements in a row that become a packed value, in the step's memory. */
 struct bucket_row {
 	uint8_t *bytes;
@@ -70,6 +80,10 @@ void large_buckets_write(const struct bucket_change *change, uint32_t bucket,
 void large_buckets_edit(const struct bucket_change *change, uint32_t bucket,
     const struct inline_value *value);
 
+/* Writes the elements to new buckets, which are in the range of hashes. */
+void large_buckets_distribute(const struct bucket_change *change,
+    struct packed value, uint64_t start, uint64_t end);
+
 /* Puts all elements of a new large value into as many buckets as they need. */
 void large_buckets_make(struct bucket_change *change, struct packed value);
 
@@ -78,36 +92,9 @@ enum status large_buckets_change_one(struct bucket_change *change,
     uint32_t bucket, struct slice list, struct elements_edit *edit,
     enum group_result *result, struct error *err) MUST_CHECK;
 
-/*
- * Returns true if `result` means that a bucket overflowed, and that all buckets
- * may be split and the change retried. Older format versions refuse it instead.
- */
-bool large_buckets_are_full(
-    const struct bucket_change *change, enum group_result result);
-enum status large_buckets_double(
-    struct bucket_change *change, struct error *err) MUST_CHECK;
-
-/*
- * Splits buckets until none that the command has written is too large, or until
- * the command may split no more.
- */
-enum status large_buckets_separate(
-    struct bucket_change *change, struct error *err) MUST_CHECK;
-
-/* Makes the bucket at large_sparse_end() sparse. *size is what it had. */
-enum status large_buckets_scatter(
-    struct bucket_change *change, size_t *size, struct error *err) MUST_CHECK;
-
 /* PUT, REMOVE and READ of any elements, bucket by bucket. */
 enum status large_buckets_change(struct bucket_change *change,
     struct slice list, enum group_result *result, struct error *err) MUST_CHECK;
-
-/*
- * Splits or merges buckets to fit the elements. Buckets are merged only when a
- * quarter of them would do, so that the table does not oscillate.
- */
-enum status
-large_buckets_fit(struct bucket_change *change, struct error *err) MUST_CHECK;
 
 /* The combined replies of several buckets. */
 struct bucket_replies {

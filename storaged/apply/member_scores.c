@@ -5,6 +5,7 @@
 #include "common/base/check.h"
 #include "common/types/sorted_set.h"
 #include "storaged/apply/bucket_merge.h"
+#include "storaged/apply/bucket_resize.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_nodes.h"
 #include "storaged/apply/part_prefetch.h"
@@ -292,7 +293,7 @@ write_buckets(struct ordered *value, struct bucket_change *hash,
 		if (i < count)
 			arena_rewind(value->step->memory, &mark);
 	}
-	return value->result == GROUP_APPLIED ? large_buckets_fit(hash, err)
+	return value->result == GROUP_APPLIED ? bucket_resize_fit(hash, err)
 					      : STATUS_OK;
 }
 
@@ -344,7 +345,7 @@ member_scores_write(struct ordered *value, const struct member_scores *scores,
 		return err->code;
 	if (UNLIKELY(value->step->expansion->is_strict) &&
 	    value->result == GROUP_APPLIED &&
-	    large_buckets_separate(&hash, err) != STATUS_OK)
+	    bucket_resize_separate(&hash, err) != STATUS_OK)
 		return err->code;
 	value->large.seed = hash.large.seed;
 	value->large.buckets = hash.large.buckets;

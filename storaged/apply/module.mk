@@ -7,7 +7,7 @@ $(call library,storaged/apply,\
     ordered_value.c removed_elements.c score_range.c sorted_set_value.c step.c \
     bucket_merge.c large_nodes.c node_pool.c open_head.c part_prefetch.c \
     held_value.c inline_value.c move_apply.c move_entries.c move_piece.c ownership.c \
-    bucket_search.c sparse_hash.c step_ownership.c \
+    bucket_resize.c bucket_search.c sparse_hash.c step_ownership.c \
     undo_log.c store_format.c stream_value.c write_limits.c write_set.c writers.c,\
     common/base common/codec common/types common/command common/shard common/lsm/record,)
 $(call unit_tests,storaged/apply,\

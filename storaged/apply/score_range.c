@@ -6,6 +6,7 @@
 #include "common/command/limits.h"
 #include "common/types/sorted_set.h"
 #include "storaged/apply/bucket_merge.h"
+#include "storaged/apply/bucket_resize.h"
 #include "storaged/apply/member_scores.h"
 
 /* A command that writes more buckets fails: each counts BUCKET_BYTES. */
@@ -150,7 +151,7 @@ score_range_remove(struct score_range *range, struct error *err)
 			return err->code;
 		arena_rewind(value->step->memory, &mark);
 	}
-	if (large_buckets_fit(&hash, err) != STATUS_OK)
+	if (bucket_resize_fit(&hash, err) != STATUS_OK)
 		return err->code;
 	value->large.buckets = hash.large.buckets;
 	return STATUS_OK;

@@ -5,6 +5,7 @@
 #include "common/codec/append.h"
 #include "common/command/limits.h"
 #include "common/types/hash_fields.h"
+#include "storaged/apply/bucket_resize.h"
 #include "storaged/apply/bucket_search.h"
 
 /* All of these are part of the format. */
@@ -42,7 +43,7 @@ make_sparse(struct bucket_change *change, struct error *err)
 	while (left > 0 && change->large.sparse_buckets < BUCKETS_MAX) {
 		size_t size;
 
-		if (large_buckets_scatter(change, &size, err) != STATUS_OK)
+		if (bucket_resize_scatter(change, &size, err) != STATUS_OK)
 			return err->code;
 		arena_rewind(change->step->memory, &mark);
 		left = u64_excess(left, u64_max(size, BUCKET_BYTES));

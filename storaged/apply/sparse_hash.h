@@ -14,7 +14,7 @@
 
 /*
  * Call after a command has changed a hash that still has fields, and before
- * large_buckets_fit(). Does nothing without FEATURE_APPLY_V3.
+ * bucket_resize_fit(). Does nothing without FEATURE_APPLY_V3.
  */
 enum status
 sparse_hash_convert(struct bucket_change *change, struct error *err) MUST_CHECK;

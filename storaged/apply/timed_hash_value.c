@@ -15,6 +15,7 @@
 #include "common/command/key_space.h"
 #include "common/command/limits.h"
 #include "common/types/members.h"
+#include "storaged/apply/bucket_resize.h"
 #include "storaged/apply/deadline_index.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/field_edit.h"
@@ -289,12 +290,12 @@ edit_bucket(struct hash *hash, struct field_request *requests, uint32_t count,
 		return STATUS_OK;
 	}
 	refuse(hash, ELEMENTS_TOO_LARGE);
-	if (!large_buckets_are_full(&hash->buckets, hash->result))
+	if (!bucket_resize_may_double(&hash->buckets, hash->result))
 		return STATUS_OK;
 	hash->step->reply = (struct reply_command){0};
 	hash->result = GROUP_APPLIED;
 	*is_done = false;
-	return large_buckets_double(&hash->buckets, err);
+	return bucket_resize_double(&hash->buckets, err);
 }
 
 static enum status
@@ -359,7 +360,7 @@ write_large(struct hash *hash, struct error *err)
 	if (hash->result != GROUP_APPLIED)
 		return STATUS_OK;
 	if (sparse_hash_convert(&hash->buckets, err) != STATUS_OK ||
-	    large_buckets_fit(&hash->buckets, err) != STATUS_OK)
+	    bucket_resize_fit(&hash->buckets, err) != STATUS_OK)
 		return err->code;
 	if (!large_nodes_fit(&hash->index.tree))
 		hash->result = GROUP_TOO_LARGE;
