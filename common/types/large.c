@@ -76,6 +76,17 @@ take_removals(struct slice *value, struct large *out)
 	return count > 0 && count <= REMOVED_COUNT_MAX;
 }
 
+/* No count of buckets is 0, so that announces cuts. */
+static bool
+decode_buckets(struct slice *value, uint64_t *buckets, struct slice *cuts)
+{
+	return varint_take(value, buckets) &&
+	    (LIKELY(*buckets != 0) ||
+		(varint_sized_take(value, cuts) &&
+		    bucket_cuts_are_valid(*cuts) &&
+		    varint_take(value, buckets)));
+}
+
 /* Decodes the fields of a tree, which follow the common ones. */
 static bool
 take_tree(struct slice *value, uint8_t head, struct large *out)
@@ -192,7 +203,8 @@ large_open(struct slice value, struct large *out)
 	    (large_has_buckets(out->type) && !u64_take(&value, &out->seed)) ||
 	    !varint_take(&value, &out->count) ||
 	    !varint_take(&value, &out->bytes) ||
-	    (large_has_buckets(out->type) && !varint_take(&value, &buckets)) ||
+	    (large_has_buckets(out->type) &&
+		!decode_buckets(&value, &buckets, &out->cuts)) ||
 	    (has_removals(head) && !take_removals(&value, out)) ||
 	    (value_type_is_ordered(out->type) &&
 		!take_tree(&value, head, out)) ||
@@ -261,11 +273,21 @@ store_deadlines(uint8_t *bytes, const struct large *large)
 	return size + large->root.size;
 }
 
+static size_t
+store_cuts(uint8_t *bytes, struct slice cuts)
+{
+	size_t size = varint_store(bytes, 0);
+
+	size += varint_store(bytes + size, cuts.size);
+	memcpy(bytes + size, cuts.data, cuts.size);
+	return size + cuts.size;
+}
+
 size_t
 large_head_bytes_max(const struct large *large)
 {
 	return LARGE_HEAD_BYTES_MAX + large->first.row.size +
-	    large->last.row.size + large->root.size;
+	    large->last.row.size + large->root.size + large->cuts.size;
 }
 
 static unsigned
@@ -294,6 +316,8 @@ large_head(const struct large *large, uint8_t *bytes)
 	size += varint_store(bytes + size, large->bytes);
 	if (large->is_detached)
 		bytes[size++] = DETACHED_MARK;
+	if (UNLIKELY(large->cuts.size > 0))
+		size += store_cuts(bytes + size, large->cuts);
 	if (large_has_buckets(large->type))
 		size += varint_store(bytes + size,
 		    (uint64_t)large->sparse_buckets << SPARSE_SHIFT |
@@ -408,6 +432,16 @@ uint64_t
 large_bucket_end(uint32_t buckets, uint32_t bucket)
 {
 	return bucket + ((uint64_t)1 << (HASH_BITS - bits_of(buckets, bucket)));
+}
+
+uint64_t
+large_bucket_after(const struct large *large, uint32_t bucket)
+{
+	if (LIKELY(large->cuts.size == 0))
+		return large_bucket_end(large->buckets, bucket);
+	return bucket_cuts_next(large->cuts, bucket,
+	    large_bucket_end(
+		large->buckets, large_bucket(large->buckets, bucket)));
 }
 
 struct halves

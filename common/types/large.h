@@ -28,6 +28,7 @@
 #include <stdint.h>
 
 #include "common/base/slice.h"
+#include "common/types/bucket_cuts.h"
 #include "common/types/tree.h"
 #include "common/types/value_type.h"
 
@@ -72,6 +73,7 @@ struct large {
 	    bytes; /* element_size() of all; of a sorted set, in its hash */
 	/* Types with buckets: */
 	uint64_t seed; /* of the hashes */
+	struct slice cuts; /* bucket_cuts.h; borrowed from the value */
 	uint32_t buckets; /* from 1 to BUCKETS_MAX */
 	uint32_t sparse_buckets; /* of a hash: see large_sparse_end() */
 	uint32_t removed_count; /* of a hash: up to REMOVED_COUNT_MAX */
@@ -132,7 +134,7 @@ bool large_open(struct slice value, struct large *out);
 /* Decodes only the version. Returns 0 if the value is not metadata. */
 uint64_t large_version(struct slice value);
 
-/* Encodes the metadata. Without a tree it fits LARGE_HEAD_BYTES_MAX. */
+/* Encodes the metadata. That of a string fits LARGE_HEAD_BYTES_MAX. */
 #define LARGE_HEAD_BYTES_MAX 160
 size_t large_head_bytes_max(const struct large *large);
 struct slice large_head(const struct large *large, uint8_t *bytes);
@@ -177,10 +179,18 @@ large_sparse_end(const struct large *large)
 static inline uint32_t
 large_bucket_at(const struct large *large, uint32_t hash)
 {
-	return hash < large_sparse_end(large)
-	    ? hash - hash % SPARSE_BUCKET_HASHES
-	    : large_bucket(large->buckets, hash);
+	uint32_t bucket;
+
+	if (hash < large_sparse_end(large))
+		return hash - hash % SPARSE_BUCKET_HASHES;
+	bucket = large_bucket(large->buckets, hash);
+	return LIKELY(large->cuts.size == 0)
+	    ? bucket
+	    : bucket_cuts_floor(large->cuts, bucket, hash);
 }
+
+/* Returns the bucket after one that is not sparse; 2^32 after the last. */
+uint64_t large_bucket_after(const struct large *large, uint32_t bucket);
 
 static inline uint32_t
 large_bucket_of(const struct large *large, struct slice member)

@@ -1,7 +1,7 @@
 #include "storaged/apply/bucket_merge.h"
 
 enum status
-bucket_merge_begin(struct bucket_merge *merge, const struct bucket_change *hash,
+bucket_merge_begin(struct bucket_merge *merge, struct bucket_change *hash,
     uint32_t bucket, size_t added_bytes_max, struct error *err)
 {
 	struct packed old = {0};

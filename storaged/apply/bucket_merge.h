@@ -12,7 +12,7 @@
 #include "storaged/apply/large_buckets.h"
 
 struct bucket_merge {
-	const struct bucket_change *hash;
+	struct bucket_change *hash;
 	uint32_t bucket;
 	uint32_t count; /* of elements, after the changes so far */
 	struct packed rest; /* not passed yet */
@@ -24,7 +24,7 @@ struct bucket_merge {
 
 /* `added_bytes_max` bounds the encoded size of the added elements. */
 enum status
-bucket_merge_begin(struct bucket_merge *merge, const struct bucket_change *hash,
+bucket_merge_begin(struct bucket_merge *merge, struct bucket_change *hash,
     uint32_t bucket, size_t added_bytes_max, struct error *err) MUST_CHECK;
 
 /* Passes the next element. Returns false at the end, or if it is malformed. */

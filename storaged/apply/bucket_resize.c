@@ -3,23 +3,51 @@
 #include "common/base/arena_mark.h"
 #include "common/command/limits.h"
 #include "common/types/hash_fields.h"
+#include "storaged/apply/copy_budget.h"
 #include "storaged/apply/write_limits.h"
 
 /* The most bucket splits that a command may add to separate large elements. */
 #define SPLITS_MAX 4096u
+
+/*
+ * Smaller buckets are merged whatever the budget, so that a collection has few
+ * cuts. Part of the format.
+ */
+#define UNMERGED_BYTES_MIN (256u << 10)
+
+static bool
+is_over_budget(const struct bucket_change *change)
+{
+	return copy_budget_exceeds(change->step->evaluation,
+	    change->step->expansion, COPY_RESIZE_BYTES_MAX);
+}
+
+/* As large_halves(), but the first is the last piece of a bucket with cuts. */
+static struct halves
+find_halves(const struct large *large, uint32_t buckets)
+{
+	struct halves halves = large_halves(buckets);
+
+	if (UNLIKELY(large->cuts.size > 0))
+		halves.first = bucket_cuts_floor(
+		    large->cuts, halves.first, halves.second - 1);
+	return halves;
+}
 
 /* Makes two buckets of one: then there is one more. */
 static enum status
 halve(struct bucket_change *change, struct error *err)
 {
 	uint32_t buckets = change->large.buckets + 1;
-	struct halves halves = large_halves(buckets);
+	struct halves halves = find_halves(&change->large, buckets);
 	struct slice value;
 	struct packed rest;
 	struct element element;
 	struct bucket_row rows[2];
 
 	change->large.buckets = buckets;
+	/* A cut at the new boundary has done the split already. */
+	large_buckets_remove_cut(change, halves.second);
 	if (halves.first < large_sparse_end(&change->large))
 		return STATUS_OK;
 	if (large_buckets_read(change, halves.first, &value, err) != STATUS_OK)
@@ -82,24 +110,41 @@ bucket_resize_may_double(
 	    change->splits + change->large.buckets <= SPLITS_MAX;
 }
 
-enum status
-bucket_resize_scatter(
-    struct bucket_change *change, size_t *size, struct error *err)
+/* Scatters the stored bucket of these hashes, and adds its size to *size. */
+static enum status
+scatter_piece(struct bucket_change *change, uint32_t bucket, uint64_t end,
+    size_t *size, struct error *err)
 {
-	uint32_t bucket = (uint32_t)large_sparse_end(&change->large);
-	uint64_t end = large_bucket_end(change->large.buckets, bucket);
+	const struct arena_mark mark = arena_mark(change->step->memory);
 	struct slice value;
 
 	if (large_buckets_read(change, bucket, &value, err) != STATUS_OK)
 		return err->code;
-	*size = value.size;
-	change->large.sparse_buckets = (uint32_t)(end / SPARSE_BUCKET_HASHES);
-	if (value.size == 0)
-		return STATUS_OK;
+	*size += value.size;
 	value = arena_dup(change->step->memory, value);
-	large_buckets_write(change, bucket, SLICE_EMPTY, true);
+	large_buckets_write(change, bucket, SLICE_EMPTY, value.size > 0);
 	large_buckets_distribute(
 	    change, large_buckets_open(change, value), bucket, end);
+	arena_rewind(change->step->memory, &mark);
+	return STATUS_OK;
+}
+
+enum status
+bucket_resize_scatter(
+    struct bucket_change *change, size_t *size, struct error *err)
+{
+	uint64_t next = large_sparse_end(&change->large);
+	uint64_t end = large_bucket_end(change->large.buckets, (uint32_t)next);
+
+	*size = 0;
+	change->large.sparse_buckets = (uint32_t)(end / SPARSE_BUCKET_HASHES);
+	while (next < end) {
+		uint32_t bucket = (uint32_t)next;
+
+		next = bucket_cuts_next(change->large.cuts, bucket, end);
+		if (scatter_piece(change, bucket, next, size, err) != STATUS_OK)
+			return err->code;
+	}
 	return STATUS_OK;
 }
 
@@ -119,12 +164,13 @@ unify(const struct bucket_change *change, struct slice values[2])
 
 /*
  * Makes one bucket of two: then there is one less. False in *is_joined if that
- * would be too large.
+ * would be too large, and the boundary cannot become a cut.
  */
 static enum status
 join(struct bucket_change *change, bool *is_joined, struct error *err)
 {
-	struct halves halves = large_halves(change->large.buckets);
+	struct halves halves =
+	    find_halves(&change->large, change->large.buckets);
 	struct slice values[2] = {0};
 	enum value_type encoding;
 	struct bucket_row row;
@@ -152,11 +198,19 @@ join(struct bucket_change *change, bool *is_joined, struct error *err)
 	    STATUS_OK)
 		return err->code;
 	encoding = unify(change, values);
-	*is_joined = values[0].size + values[1].size <= VALUE_BYTES_MAX;
+	size = values[0].size + values[1].size;
+	*is_joined =
+	    size <= VALUE_BYTES_MAX || change->step->evaluation->cuts_buckets;
 	if (!*is_joined)
 		return STATUS_OK;
 	change->large.buckets--;
-	row = bucket_row_begin(change, values[0].size + values[1].size);
+	/* A merge cannot wait: SPOP passes only a few empty buckets. */
+	if (size > VALUE_BYTES_MAX ||
+	    (size >= UNMERGED_BYTES_MIN && is_over_budget(change))) {
+		large_buckets_add_cut(change, halves.second);
+		return STATUS_OK;
+	}
+	row = bucket_row_begin(change, size);
 	for (int i = 0; i < 2; i++) {
 		const struct packed packed =
 		    large_buckets_open(change, values[i]);
@@ -183,7 +237,7 @@ bucket_resize_fit(struct bucket_change *change, struct error *err)
 	    change->large.buckets / 4 <= wanted)
 		return STATUS_OK;
 	mark = arena_mark(change->step->memory);
-	while (change->large.buckets < wanted) {
+	while (change->large.buckets < wanted && !is_over_budget(change)) {
 		if (halve(change, err) != STATUS_OK)
 			return err->code;
 		arena_rewind(change->step->memory, &mark);

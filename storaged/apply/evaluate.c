@@ -11,6 +11,7 @@
 #include "common/lsm/record/entry.h"
 #include "common/types/elements.h"
 #include "storaged/apply/apply.h"
+#include "storaged/apply/copy_budget.h"
 #include "storaged/apply/deferred_edits.h"
 #include "storaged/apply/evaluate_private.h"
 #include "storaged/apply/held_value.h"
@@ -338,6 +339,28 @@ unless_first(const struct state *state, enum group_result result)
 	    : result;
 }
 
+static inline bool
+has_copied_enough(const struct state *state)
+{
+	return copy_budget_exceeds(
+	    state->evaluation, &state->expansion, COPY_BATCH_BYTES_MAX);
+}
+
+/* Keeps the versions that a read has seen, and checks the size of the writes. */
+static inline void
+finish_step(struct state *state, struct step *step, enum group_result *result)
+{
+	if (UNLIKELY(state->expansion.is_strict) && *result == GROUP_APPLIED)
+		*result = unless_first(state, write_limits_check_step(step));
+	if (!command_is_read(&step->command))
+		return;
+	/* The reader may continue in the store, as of this command. */
+	write_set_keep(state->evaluation->writes);
+	/* So within a transaction, each read makes the next edits copy again. */
+	if (has_copied_enough(state))
+		*result = unless_first(state, GROUP_REPLY_FULL);
+}
+
 /* Takes one command of a group; *result is APPLIED if it went well. */
 static enum status
 take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
@@ -383,11 +406,7 @@ take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
 	}
 	if (step_evaluate(step, result, err) != STATUS_OK)
 		return err->code;
-	if (UNLIKELY(state->expansion.is_strict) && *result == GROUP_APPLIED)
-		*result = unless_first(state, write_limits_check_step(step));
-	/* Who asked may go on in the store, as that was behind the command. */
-	if (command_is_read(&step->command))
-		write_set_keep(state->evaluation->writes);
+	finish_step(state, step, result);
 	if (LIKELY(reply_builder_bytes(&state->reply) + step->reply.old.size +
 		    RESULT_HEAD_BYTES_MAX <=
 		REPLY_BYTES_MAX))
@@ -607,7 +626,8 @@ run_continues(struct state *state, const struct command *first,
 {
 	const struct command *next;
 
-	if (last->result != GROUP_APPLIED || cursor.next == cursor.end)
+	if (last->result != GROUP_APPLIED || cursor.next == cursor.end ||
+	    has_copied_enough(state))
 		return false;
 	next = peek_put(state, cursor);
 	return next != NULL && next->database == first->database &&
@@ -724,7 +744,8 @@ evaluate_groups(struct state *state, struct error *err)
 	enum status status = STATUS_OK;
 
 	while (cursor.next < cursor.end && status == STATUS_OK &&
-	    failure.result != GROUP_REPLY_FULL && !state->ends_batch) {
+	    failure.result != GROUP_REPLY_FULL && !state->ends_batch &&
+	    !has_copied_enough(state)) {
 		uint32_t count =
 		    may_join ? batch_cursor_transaction_size(cursor) : 1;
 

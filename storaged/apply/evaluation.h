@@ -25,6 +25,7 @@ struct evaluation {
 	bool is_apply_v2; /* the store has FEATURE_APPLY_V2 */
 	bool is_apply_v3; /* it has FEATURE_APPLY_V3; false in overlays */
 	bool is_apply_v4; /* it has FEATURE_APPLY_V4; false in overlays */
+	bool cuts_buckets; /* with FEATURE_APPLY_V4, and in overlays */
 	struct ownership *ownership; /* NULL without FEATURE_SHARDS */
 	uint64_t seed; /* of new large ones */
 	struct slice last_key; /* to be written first; or empty */

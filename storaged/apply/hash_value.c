@@ -148,9 +148,8 @@ pop_one(struct bucket_change *change, struct rng *rng,
     struct bucket_replies *replies, enum group_result *result,
     struct error *err)
 {
-	uint32_t buckets = change->large.buckets;
 	uint32_t bucket =
-	    large_bucket(buckets, (uint32_t)(rng_next(rng) >> 32));
+	    large_bucket_at(&change->large, (uint32_t)(rng_next(rng) >> 32));
 	struct buffer mutation = {0};
 	struct elements_edit edit = {0};
 	enum status status = STATUS_OK;
@@ -166,7 +165,7 @@ pop_one(struct bucket_change *change, struct rng *rng,
 		}
 		status = large_buckets_change_one(change, bucket,
 		    buffer_slice(&mutation), &edit, result, err);
-		bucket = (uint32_t)large_bucket_end(buckets, bucket);
+		bucket = (uint32_t)large_bucket_after(&change->large, bucket);
 	}
 	if (status == STATUS_OK && *result == GROUP_APPLIED)
 		large_buckets_reply(replies, true, edit.reply);

@@ -11,6 +11,10 @@
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_nodes.h"
 #include "storaged/apply/part_prefetch.h"
+#include "storaged/apply/write_set.h"
+
+/* A cut leaves room for more elements. Part of the format. */
+#define CUT_PIECE_BYTES (VALUE_BYTES_MAX / 2)
 
 static struct part_id
 part_of(const struct bucket_change *change, uint32_t bucket)
@@ -26,28 +30,104 @@ large_buckets_read(const struct bucket_change *change, uint32_t bucket,
 	    change->step->evaluation, part_of(change, bucket), value, err);
 }
 
+/* The cuts must outlast the rewinds of the step's memory. */
 void
-large_buckets_write(const struct bucket_change *change, uint32_t bucket,
+large_buckets_add_cut(struct bucket_change *change, uint32_t cut)
+{
+	change->large.cuts = bucket_cuts_add(change->large.cuts, cut,
+	    write_set_memory(change->step->evaluation->writes));
+}
+
+void
+large_buckets_remove_cut(struct bucket_change *change, uint32_t cut)
+{
+	if (UNLIKELY(change->large.cuts.size > 0))
+		change->large.cuts = bucket_cuts_remove(change->large.cuts, cut,
+		    write_set_memory(change->step->evaluation->writes));
+}
+
+/* Returns false, and writes nothing, if all elements have the same hash. */
+static __attribute__((noinline)) bool
+cut_bucket(struct bucket_change *change, uint32_t bucket, struct packed value)
+{
+	const size_t old_cut_bytes = change->large.cuts.size;
+	struct bucket_change sparse = *change;
+	const struct bucket_element *sorted;
+	size_t size = 0;
+	uint32_t count;
+	uint64_t end;
+
+	if (bucket < large_sparse_end(&change->large))
+		return false;
+	end = large_bucket_after(&change->large, bucket);
+	/* The sparse bucket of an element is the last possible cut before it. */
+	sparse.large.sparse_buckets = BUCKETS_MAX;
+	sorted = large_buckets_sort(&sparse, value, &count);
+	for (uint32_t i = 0; i < count; i++) {
+		size_t more = element_size(value.type, &sorted[i].element);
+		uint32_t cut = sorted[i].bucket;
+
+		/* A damaged bucket may have elements of other buckets. */
+		if (cut < bucket || cut >= end)
+			continue;
+		if (size > 0 && size + more > CUT_PIECE_BYTES &&
+		    cut > sorted[i - 1].bucket) {
+			large_buckets_add_cut(change, cut);
+			size = 0;
+		}
+		size += more;
+	}
+	if (change->large.cuts.size == old_cut_bytes)
+		return false;
+	large_buckets_distribute(change, value, bucket, end);
+	return true;
+}
+
+static bool
+needs_cut(const struct bucket_change *change, size_t size)
+{
+	return UNLIKELY(size > VALUE_BYTES_MAX) &&
+	    change->step->evaluation->cuts_buckets;
+}
+
+void
+large_buckets_write(struct bucket_change *change, uint32_t bucket,
     struct slice value, bool was_there)
 {
-	if (value.size > 0)
+	if (needs_cut(change, value.size) &&
+	    cut_bucket(change, bucket, large_buckets_open(change, value)))
+		return;
+	if (value.size > 0) {
 		large_part_put(change->step, part_of(change, bucket),
 		    change->large.type, value);
-	else if (was_there)
+		return;
+	}
+	large_buckets_remove_cut(change, bucket);
+	if (was_there)
 		large_part_delete(change->step, part_of(change, bucket));
 }
 
 void
-large_buckets_edit(const struct bucket_change *change, uint32_t bucket,
+large_buckets_edit(struct bucket_change *change, uint32_t bucket,
     const struct inline_value *value)
 {
-	if (value->count > 0)
+	const struct row_edit *edit = value->edit;
+	struct row_header header;
+
+	if (value->count == 0) {
+		large_buckets_write(
+		    change, bucket, SLICE_EMPTY, edit->row.size > 0);
+		return;
+	}
+	header = row_header_packed(value->encoding, value->count);
+	if (needs_cut(change, header.size + row_edit_size(edit)))
+		large_buckets_write(change, bucket,
+		    row_edit_pack(edit, value->encoding, value->count,
+			change->step->memory),
+		    true);
+	else
 		large_part_edit(change->step, part_of(change, bucket),
-		    change->large.type,
-		    row_header_packed(value->encoding, value->count),
-		    value->edit);
-	else if (value->edit->row.size > 0)
-		large_part_delete(change->step, part_of(change, bucket));
+		    change->large.type, header, edit);
 }
 
 struct bucket_row
@@ -101,8 +181,8 @@ bucket_row_encode(const struct bucket_change *change, enum value_type encoding,
 }
 
 void
-large_buckets_distribute(const struct bucket_change *change,
-    struct packed value, uint64_t start, uint64_t end)
+large_buckets_distribute(struct bucket_change *change, struct packed value,
+    uint64_t start, uint64_t end)
 {
 	uint32_t count;
 	const struct bucket_element *sorted =
@@ -167,15 +247,19 @@ large_buckets_change_one(struct bucket_change *change, uint32_t bucket,
 	struct step *step = change->step;
 	struct packed before;
 	struct slice old;
+	bool overflows;
 
 	if (large_buckets_read(change, bucket, &old, err) != STATUS_OK)
 		return err->code;
-	if (is_overfull(change, old, list)) {
+	overflows = is_overfull(change, old, list);
+	if (overflows && !step->evaluation->cuts_buckets) {
 		step->reply.reason = ELEMENTS_TOO_LARGE;
 		*result = GROUP_REFUSED;
 		return STATUS_OK;
 	}
-	*result = step_expand(step, elements_result_bytes_max(list, old.size));
+	/* Like a split, a cut is not charged for the elements that it moves. */
+	*result = step_expand(
+	    step, elements_result_bytes_max(list, overflows ? 0 : old.size));
 	if (*result != GROUP_APPLIED)
 		return STATUS_OK;
 	if (elements_plan(list, change->large.type, old.size > 0 ? &old : NULL,

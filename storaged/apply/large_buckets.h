@@ -72,17 +72,25 @@ struct bucket_element *large_buckets_sort(
 enum status large_buckets_read(const struct bucket_change *change,
     uint32_t bucket, struct slice *value, struct error *err) MUST_CHECK;
 
-/* Stores a bucket's new elements. `was_there`: the bucket had some before. */
-void large_buckets_write(const struct bucket_change *change, uint32_t bucket,
+/* Add a cut that does not exist, and remove one if it exists. */
+void large_buckets_add_cut(struct bucket_change *change, uint32_t cut);
+void large_buckets_remove_cut(struct bucket_change *change, uint32_t cut);
+
+/*
+ * Stores a bucket's new elements. `was_there`: the bucket had some before. An
+ * oversize bucket is cut if the rules allow that, and an empty one loses its
+ * cut. Neither affects the buckets of higher hashes.
+ */
+void large_buckets_write(struct bucket_change *change, uint32_t bucket,
     struct slice value, bool was_there);
 
-/* Edits the elements that were read of a bucket. */
-void large_buckets_edit(const struct bucket_change *change, uint32_t bucket,
+/* As large_buckets_write(), for an edit of the elements that were read. */
+void large_buckets_edit(struct bucket_change *change, uint32_t bucket,
     const struct inline_value *value);
 
 /* Writes the elements to new buckets, which are in the range of hashes. */
-void large_buckets_distribute(const struct bucket_change *change,
-    struct packed value, uint64_t start, uint64_t end);
+void large_buckets_distribute(struct bucket_change *change, struct packed value,
+    uint64_t start, uint64_t end);
 
 /* Puts all elements of a new large value into as many buckets as they need. */
 void large_buckets_make(struct bucket_change *change, struct packed value);

@@ -3,6 +3,7 @@
 #include "common/base/check.h"
 #include "common/codec/checksum.h"
 #include "storaged/apply/apply_store.h"
+#include "storaged/apply/copy_budget.h"
 #include "storaged/apply/inline_value.h"
 #include "storaged/apply/open_head.h"
 #include "storaged/apply/write_set_private.h"
@@ -230,12 +231,27 @@ cell_of(const struct step *step, struct part_id part)
 	return cell != NULL ? cell : cell_by_key(step->evaluation, part);
 }
 
+/*
+ * Returns true if an edit must leave the current version intact. Unlike the
+ * copies that the pool really makes, this depends only on the log.
+ */
+static bool
+needs_copy(const struct write_set *set, const struct cell *cell)
+{
+	return cell->state.write == NO_WRITE || cell_is_kept(set, cell) ||
+	    (set->pool.transaction_epoch != 0 &&
+		cell->state.write < set->transaction.count);
+}
+
 static inline struct slice
 edit_cell(const struct step *step, struct cell *cell, enum value_type type,
     struct row_header header, const struct row_edit *edit)
 {
 	struct write_set *set = step->evaluation->writes;
+	size_t size = header.size + row_edit_size(edit);
 
+	if (UNLIKELY(size >= COPY_COUNTED_BYTES_MIN) && needs_copy(set, cell))
+		step->expansion->copied_bytes += size;
 	cell_describe(
 	    cell, cell_write(set, cell, step->sequence), ENTRY_PUT, type, 0);
 	return node_pool_edit(&set->pool, &cell->state.value, header, edit);
@@ -247,6 +263,8 @@ replace_cell(const struct step *step, struct cell *cell, enum entry_kind kind,
 {
 	struct write_set *set = step->evaluation->writes;
 
+	if (value.size >= COPY_COUNTED_BYTES_MIN)
+		step->expansion->copied_bytes += value.size;
 	cell_describe(
 	    cell, cell_write(set, cell, step->sequence), kind, type, 0);
 	node_pool_set(&set->pool, &cell->state.value, value, 0);

@@ -84,8 +84,7 @@ sort(const struct ordered *value, struct member_scores *scores)
 	for (uint32_t i = 0; i < count; i++) {
 		struct member_score *member = &scores->list[i];
 
-		member->bucket = large_bucket(
-		    large->buckets, large_hash(large->seed, member->member));
+		member->bucket = large_bucket_of(large, member->member);
 		scores->sorted[i] = member;
 	}
 	if (count > 1)
@@ -209,9 +208,8 @@ find_among(const struct member_scores *scores,
 
 /* Edits the bucket where these members belong. */
 static enum status
-write_bucket(const struct bucket_change *hash,
-    const struct member_scores *scores, struct member_score *const *members,
-    uint32_t count, struct error *err)
+write_bucket(struct bucket_change *hash, const struct member_scores *scores,
+    struct member_score *const *members, uint32_t count, struct error *err)
 {
 	struct bucket_merge merge;
 	struct element element;
@@ -248,7 +246,7 @@ write_bucket(const struct bucket_change *hash,
 
 /* Stores a member's new score over the old one. */
 static enum status
-overwrite_score(const struct ordered *value, const struct bucket_change *hash,
+overwrite_score(const struct ordered *value, struct bucket_change *hash,
     const struct member_score *member, struct error *err)
 {
 	uint8_t score[SCORE_BYTES];
@@ -344,10 +342,12 @@ member_scores_write(struct ordered *value, const struct member_scores *scores,
 			      : make(value, &hash, err)) != STATUS_OK)
 		return err->code;
 	if (UNLIKELY(value->step->expansion->is_strict) &&
+	    !value->step->evaluation->cuts_buckets &&
 	    value->result == GROUP_APPLIED &&
 	    bucket_resize_separate(&hash, err) != STATUS_OK)
 		return err->code;
 	value->large.seed = hash.large.seed;
 	value->large.buckets = hash.large.buckets;
+	value->large.cuts = hash.large.cuts;
 	return STATUS_OK;
 }

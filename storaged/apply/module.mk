@@ -18,5 +18,6 @@ $(call unit_tests,storaged/apply,\
     test_sorted_set_value test_store_format test_streams \
     test_timed_hash test_transactions test_types test_write_set \
     test_writers,tests/support/apply)
-$(call unit_tests,storaged/apply,test_sparse_hash test_write_limits,\
+$(call unit_tests,storaged/apply,\
+    test_bucket_cuts test_raw_mutations test_sparse_hash test_write_limits,\
     tests/support/memory)

@@ -86,6 +86,7 @@ head_of(struct write_set *set, struct cell *cell)
 	}
 	head = cell->state.head = arena_new(&set->pool.memory, sizeof(*head));
 	memset(head->rows, 0, sizeof(head->rows));
+	head->cuts = (struct node_buffer){0};
 	head->epoch = set->pool.epoch;
 	return head;
 }
@@ -109,6 +110,7 @@ open_head_write(
 	adopt_row(set, &head->rows[TREE_ROW_ROOT], &head->large.root);
 	adopt_row(set, &head->rows[TREE_ROW_FIRST], &head->large.first.row);
 	adopt_row(set, &head->rows[TREE_ROW_LAST], &head->large.last.row);
+	adopt_row(set, &head->cuts, &head->large.cuts);
 	cell_describe(cell, write, ENTRY_PUT, large->type, deadline_ms);
 	node_pool_borrow(&set->pool, &cell->state.value, SLICE_EMPTY);
 	cell->state.needs_encoding = true;

@@ -21,6 +21,7 @@ struct cell;
 struct open_head {
 	struct large large; /* its rows are those below */
 	struct node_buffer rows[TREE_ROWS];
+	struct node_buffer cuts;
 	struct cell *cell;
 	uint32_t epoch;
 };

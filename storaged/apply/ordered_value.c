@@ -72,7 +72,9 @@ count_inserted(struct ordered *value, size_t size)
 	}
 	value->bytes += size;
 	value->is_changed = true;
-	if (!ordered_counts_once(value))
+	/* A MULTI of many new sorted sets would be charged twice its size. */
+	if (!ordered_counts_once(value) &&
+	    (value->was_large || !value->step->evaluation->is_apply_v4))
 		ordered_expand(value, size);
 	return true;
 }

@@ -88,8 +88,7 @@ add_bucket(struct score_range *range, struct slice member)
 			return;
 		}
 	}
-	range->buckets[range->bucket_count++] =
-	    large_bucket(large->buckets, large_hash(large->seed, member));
+	range->buckets[range->bucket_count++] = large_bucket_of(large, member);
 }
 
 void
@@ -110,7 +109,7 @@ score_range_add(struct score_range *range, struct slice elements)
 
 /* Removes the members that are in the range from a bucket. */
 static enum status
-filter_bucket(const struct score_range *range, const struct bucket_change *hash,
+filter_bucket(const struct score_range *range, struct bucket_change *hash,
     uint32_t bucket, struct error *err)
 {
 	struct bucket_merge merge;
@@ -154,5 +153,6 @@ score_range_remove(struct score_range *range, struct error *err)
 	if (bucket_resize_fit(&hash, err) != STATUS_OK)
 		return err->code;
 	value->large.buckets = hash.large.buckets;
+	value->large.cuts = hash.large.cuts;
 	return STATUS_OK;
 }

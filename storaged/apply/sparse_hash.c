@@ -33,12 +33,37 @@ struct merged {
 	uint32_t count;
 };
 
+/*
+ * A conversion ends with a whole bucket, which may be far over the budget. With
+ * APPLY_V4 the next commands of the batch pay for that before they convert.
+ */
+static uint64_t
+repay_debt(const struct step *step, uint64_t budget)
+{
+	uint64_t debt = step->expansion->conversion_debt;
+
+	step->expansion->conversion_debt = u64_excess(debt, budget);
+	return u64_excess(budget, debt);
+}
+
+/* Returns the rest of the budget after a bucket of this size. */
+static uint64_t
+charge_bucket(const struct step *step, uint64_t budget, size_t size)
+{
+	uint64_t cost = u64_max(size, BUCKET_BYTES);
+
+	if (step->evaluation->is_apply_v4)
+		step->expansion->conversion_debt += u64_excess(cost, budget);
+	return u64_excess(budget, cost);
+}
+
 static enum status
 make_sparse(struct bucket_change *change, struct error *err)
 {
 	const struct arena_mark mark = arena_mark(change->step->memory);
-	uint64_t left = TO_SPARSE_BYTES +
-	    TO_SPARSE_BYTES_PER_BYTE * change->step->command.value.size;
+	uint64_t left = repay_debt(change->step,
+	    TO_SPARSE_BYTES +
+		TO_SPARSE_BYTES_PER_BYTE * change->step->command.value.size);
 
 	while (left > 0 && change->large.sparse_buckets < BUCKETS_MAX) {
 		size_t size;
@@ -46,7 +71,7 @@ make_sparse(struct bucket_change *change, struct error *err)
 		if (bucket_resize_scatter(change, &size, err) != STATUS_OK)
 			return err->code;
 		arena_rewind(change->step->memory, &mark);
-		left = u64_excess(left, u64_max(size, BUCKET_BYTES));
+		left = charge_bucket(change->step, left, size);
 	}
 	return STATUS_OK;
 }
@@ -123,11 +148,10 @@ merge_last(struct bucket_change *change, uint64_t *left, struct error *err)
 	    &search, change, bucket, end, change->step->sequence);
 	status = merge_found(&search, &merged, err);
 	if (status != STATUS_OK || is_oversize(&merged))
-		*left = 0;
+		*left = charge_bucket(change->step, *left, VALUE_BYTES_MAX);
 	else
-		*left = u64_excess(*left,
-		    u64_max(
-			write_merged(change, bucket, &merged), BUCKET_BYTES));
+		*left = charge_bucket(
+		    change->step, *left, write_merged(change, bucket, &merged));
 	bucket_search_deinit(&search);
 	buffer_deinit(&merged.numbers);
 	buffer_deinit(&merged.fields);
@@ -139,12 +163,13 @@ make_dense(struct bucket_change *change, struct error *err)
 {
 	const struct step *step = change->step;
 	const struct arena_mark mark = arena_mark(step->memory);
-	uint64_t left = TO_DENSE_BYTES;
+	uint64_t left;
 
 	/* A later command would have to search all writes of the batch. */
 	if (!step->present ||
 	    step->entry.sequence >= step->evaluation->first_sequence)
 		return STATUS_OK;
+	left = repay_debt(step, TO_DENSE_BYTES);
 	while (left > 0 && change->large.sparse_buckets > 0) {
 		if (merge_last(change, &left, err) != STATUS_OK)
 			return err->code;

@@ -358,6 +358,27 @@ make_bucket(struct rebuild *rebuild, size_t known, const struct found *found,
 	entry->value = packed_finish(bytes, size, VALUE_HASH, (uint32_t)count);
 }
 
+/* Sorts the elements by bucket. Returns false if a bucket is too large. */
+static bool
+assign_buckets(struct rebuild *rebuild)
+{
+	struct found *found = rebuild->found;
+	size_t size = 0;
+
+	for (size_t i = 0; i < rebuild->count; i++)
+		found[i].bucket = large_bucket_of(
+		    &rebuild->out->head, found[i].element.member);
+	qsort(found, rebuild->count, sizeof(*found), compare_buckets);
+	for (size_t i = 0; i < rebuild->count; i++) {
+		if (i == 0 || found[i].bucket != found[i - 1].bucket)
+			size = PACKED_HEAD_BYTES_MAX;
+		size += element_size(VALUE_HASH, &found[i].element);
+		if (size > VALUE_BYTES_MAX)
+			return false;
+	}
+	return true;
+}
+
 /* Afterwards the elements are in their order no more. */
 static void
 make_hash(struct rebuild *rebuild, size_t known)
@@ -366,10 +387,10 @@ make_hash(struct rebuild *rebuild, size_t known)
 	struct found *found = rebuild->found;
 
 	head->buckets = large_buckets(head->count, head->bytes);
-	for (size_t i = 0; i < rebuild->count; i++)
-		found[i].bucket = large_bucket(head->buckets,
-		    large_hash(head->seed, found[i].element.member));
-	qsort(found, rebuild->count, sizeof(*found), compare_buckets);
+	head->cuts = SLICE_EMPTY;
+	/* Huge members need more buckets: the store may not allow cuts. */
+	while (!assign_buckets(rebuild) && head->buckets <= BUCKETS_MAX / 2)
+		head->buckets *= 2;
 	for (size_t i = 0, end; i < rebuild->count; i = end) {
 		for (end = i; end < rebuild->count &&
 		     found[end].bucket == found[i].bucket;)

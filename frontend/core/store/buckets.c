@@ -44,10 +44,10 @@ buckets_read_page(const struct buckets *buckets,
 
 	if (request->cursor < large_sparse_end(&buckets->large))
 		return sparse_scan_page(buckets, request, out, err);
-	bucket = large_bucket(buckets->large.buckets, request->cursor);
+	bucket = large_bucket_at(&buckets->large, request->cursor);
 	out->next = request->is_reverse
 	    ? bucket
-	    : large_bucket_end(buckets->large.buckets, bucket);
+	    : large_bucket_after(&buckets->large, bucket);
 	out->lookups = 1;
 	return buckets_open(buckets, bucket, &out->elements, err);
 }
@@ -55,7 +55,7 @@ buckets_read_page(const struct buckets *buckets,
 void
 buckets_prefetch(const struct buckets *buckets, uint32_t cursor)
 {
-	uint64_t bucket = large_bucket(buckets->large.buckets, cursor);
+	uint64_t bucket = large_bucket_at(&buckets->large, cursor);
 	struct packed packed;
 	struct error ignored;
 
@@ -64,8 +64,7 @@ buckets_prefetch(const struct buckets *buckets, uint32_t cursor)
 		return;
 	}
 	for (unsigned i = 0; i < ASK_MAX && bucket <= UINT32_MAX; i++) {
-		bucket =
-		    large_bucket_end(buckets->large.buckets, (uint32_t)bucket);
+		bucket = large_bucket_after(&buckets->large, (uint32_t)bucket);
 		if (bucket <= UINT32_MAX)
 			(void)!buckets_open(
 			    buckets, (uint32_t)bucket, &packed, &ignored);
@@ -129,10 +128,15 @@ gather_buckets(const struct buckets *buckets, struct gathering *gathering,
 	    .memory = &memory};
 	struct bucket_page page = {0};
 	enum status status = STATUS_OK;
+	struct buckets kept = *buckets;
+	struct buffer cuts = {0};
 
+	/* The cuts are borrowed only until the next lookup. */
+	buffer_append_slice(&cuts, buckets->large.cuts);
+	kept.large.cuts = buffer_slice(&cuts);
 	while (page.next <= UINT32_MAX) {
 		request.cursor = (uint32_t)page.next;
-		status = buckets_read_page(buckets, &request, &page, err);
+		status = buckets_read_page(&kept, &request, &page, err);
 		if (status != STATUS_OK)
 			break;
 		if (large_has_deadlines(&buckets->large)) {
@@ -144,7 +148,8 @@ gather_buckets(const struct buckets *buckets, struct gathering *gathering,
 		gathering->count += page.elements.count;
 	}
 	if (status == STATUS_COLD)
-		buckets_prefetch(buckets, request.cursor);
+		buckets_prefetch(&kept, request.cursor);
+	buffer_deinit(&cuts);
 	buffer_deinit(&memory);
 	return status;
 }

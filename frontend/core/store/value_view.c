@@ -334,7 +334,9 @@ value_view_pick(const struct value_view *view, struct rng *rng,
 		return pick_sparse(view, (uint32_t)page.next, rng, out, err);
 	/* Any number of buckets may have only expired fields. */
 	if (view->is_large)
-		pages_max = view->has_deadlines ? view->buckets.large.buckets
+		pages_max = view->has_deadlines ? view->buckets.large.buckets +
+			(uint32_t)(view->buckets.large.cuts.size /
+			    BUCKET_CUT_BYTES)
 						: PICK_PAGES_MAX;
 	for (; out->lookups < pages_max && !out->is_found; out->lookups++) {
 		const struct page_request request = {

@@ -10,8 +10,8 @@
  *            what is missing, and the same call can be retried.
  * Ownership  A view borrows the store, and the key and value of its entry.
  *            Elements are borrowed until the next call on the store. So is an
- *            entry: copy its value first to use a tree, or to keep a view
- *            across the lookup of another key.
+ *            entry: copy its value first to use a tree or several buckets,
+ *            or to keep a view across the lookup of another key.
  */
 #ifndef FRONTEND_CORE_STORE_VALUE_VIEW_H
 #define FRONTEND_CORE_STORE_VALUE_VIEW_H
@@ -76,6 +76,16 @@ bool value_view_open_copy(const struct tcp_store *store,
 /* Opens elements in a row, of any size; false if they are malformed. */
 bool value_view_of_elements(
     enum value_type type, struct slice elements, struct value_view *out);
+
+/* Lets the view read several buckets without a copy of its whole entry. */
+static inline void
+value_view_keep_cuts(struct value_view *view, struct arena *memory)
+{
+	struct slice *cuts = &view->buckets.large.cuts;
+
+	if (view->is_large && UNLIKELY(cuts->size > 0))
+		*cuts = arena_dup(memory, *cuts);
+}
 
 /* Makes lookups block on the disk, for a caller that cannot retry. */
 void value_view_block(struct value_view *view);

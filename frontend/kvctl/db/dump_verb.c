@@ -71,6 +71,9 @@ set_head(json_t *object, const struct large *large)
 	output_set_number(head, "bytes", large->bytes);
 	if (large_has_buckets(large->type))
 		output_set_number(head, "buckets", large->buckets);
+	if (large->cuts.size > 0)
+		output_set_number(
+		    head, "cuts", large->cuts.size / BUCKET_CUT_BYTES);
 	if (large->sparse_buckets > 0)
 		output_set_number(
 		    head, "sparse_below", large_sparse_end(large));

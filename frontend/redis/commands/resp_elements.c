@@ -40,6 +40,7 @@ resp_open_value(struct resp_call *call, uint32_t index, enum value_type type,
 		return resp_reject(call, RESP_ERROR_TYPE);
 	if (!value_view_open(call->store, &entry, out))
 		return resp_reject_limit(call, RESP_ERROR_DAMAGED);
+	value_view_keep_cuts(out, &call->task->memory);
 	return LIKELY(!out->has_deadlines) ||
 	    value_view_count(out, &err) == STATUS_OK ||
 	    resp_ordered_fail(call, index, &err);

@@ -309,9 +309,9 @@ update_keys(const struct group *group, const struct group_traits *traits)
 }
 
 /*
- * SPOP picks members by their hashes. A set that became large in the overlay
- * gets another seed in the store, where the same command would pop other
- * members. So such an SPOP is logged as the removal of the popped members.
+ * SPOP picks the members of a large set by their buckets. The store may have
+ * another seed, other cuts, or postponed splits, and the same command would pop
+ * other members. So it is logged as the removal of the popped members.
  * Returns false for any other group.
  */
 static bool
@@ -332,8 +332,7 @@ log_pop_as_removal(const struct group *group, const struct reply *reply)
 
 	CHECK(batch_cursor_next(&cursor, &pop, &group_end));
 	key = overlay_find(overlay, pop.database, pop.key);
-	/* A commit carries a large set only if a script has created it. */
-	if (!group_end || !key->is_large || key->commit_bytes == 0)
+	if (!group_end || !key->is_large)
 		return false;
 	CHECK(reply_cursor_next_group(&results, &applied));
 	CHECK(reply_cursor_next_command(&results, &result));
@@ -450,6 +449,7 @@ evaluate_group(struct group *group, struct reply *out, struct error *err)
 	    .rules = ELEMENTS_RULES_MAX,
 	    .chunks_strings = true,
 	    .is_apply_v2 = true,
+	    .cuts_buckets = true,
 	    .seed = SEED,
 	    .writes = overlay->writes,
 	    .memory_bytes_max = evaluation_bytes_max(group),
