@@ -134,7 +134,8 @@ list_search(struct ordered *value, struct slice wanted, int64_t count,
 	uint64_t all = value->tree.count;
 	struct search search = {.wanted = wanted,
 	    .left = count == 0 ? UINT64_MAX
-			       : (uint64_t)(is_backwards ? -count : count),
+		: is_backwards ? -(uint64_t)count
+			       : (uint64_t)count,
 	    .is_backwards = is_backwards,
 	    .matches = out};
 	struct tree_range range = {0, all, is_backwards};
