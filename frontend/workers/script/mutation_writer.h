@@ -23,6 +23,7 @@ struct mutation_writer {
 	struct buffer mutation;
 	size_t header_bytes; /* of `mutation`; 0 until its first element */
 	bool has_room;
+	bool has_oversized_element; /* a reason for the lack of room */
 };
 
 void mutation_writer_init(struct mutation_writer *writer, uint8_t database,

@@ -214,6 +214,11 @@ add_collection(const struct net_change *change, struct batch_builder *out,
 	has_room &= mutation_writer_finish(&writer);
 	if (status != STATUS_OK)
 		return status;
+	if (writer.has_oversized_element)
+		return error_set(err, STATUS_INVALID,
+		    "an element may have at most %u bytes, including its value "
+		    "and metadata",
+		    ELEMENT_BYTES_MAX);
 	if (has_room &&
 	    (!is_rebuild || add_label(change, EVENT_LABEL_NONE, out)) &&
 	    add_deadline(change, out))
