@@ -80,9 +80,14 @@ resize_large(void *memory, size_t size)
 	size_t file_bytes = spill_may_own(memory) ? spill_size(memory) : 0;
 	size_t heap_bytes = file_bytes == 0 ? malloc_usable_size(memory) : 0;
 	size_t old_bytes = file_bytes + heap_bytes;
-	void *moved =
-	    size >= SPILL_BYTES_MIN ? spill_allocate(size, heap_bytes) : NULL;
+	void *moved = file_bytes > 0 && size >= file_bytes
+	    ? spill_grow(memory, size)
+	    : NULL;
 
+	if (moved != NULL)
+		return moved;
+	if (size >= SPILL_BYTES_MIN)
+		moved = spill_allocate(size, heap_bytes);
 	if (moved == NULL && file_bytes == 0)
 		return resize_in_heap(memory, size);
 	if (moved == NULL)

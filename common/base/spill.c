@@ -12,6 +12,7 @@
 
 #include "common/base/check.h"
 #include "common/base/memory_budget.h"
+#include "common/base/spill_regions.h"
 
 #define BUDGET_BYTES_MAX ((size_t)256 << 20)
 #define DATA_LIMIT_SHARE 3
@@ -20,9 +21,12 @@ struct mapping {
 	struct mapping *next;
 	void *memory;
 	size_t size;
+	unsigned region; /* if `regions` is open */
 };
 
-static char path[PATH_MAX]; /* empty: spilling is off */
+static bool is_enabled;
+static char path[PATH_MAX]; /* of each file, unless `regions` is open */
+static struct spill_regions regions;
 static size_t budget;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct mapping *mappings;
@@ -45,9 +49,27 @@ spill_enable(const char *directory, size_t budget_bytes)
 {
 	int size = snprintf(path, sizeof(path), "%s/kvstore-spill", directory);
 
-	if (size < 0 || (size_t)size >= sizeof(path))
-		path[0] = '\0';
+	is_enabled = size >= 0 && (size_t)size < sizeof(path);
 	budget = budget_bytes;
+}
+
+bool
+spill_enable_in_one_file(const char *directory, size_t budget_bytes)
+{
+	is_enabled = spill_regions_open(&regions, directory);
+	budget = budget_bytes;
+	return is_enabled;
+}
+
+bool
+spill_has_room(size_t bytes)
+{
+	bool has_room;
+
+	CHECK(pthread_mutex_lock(&lock) == 0);
+	has_room = spill_regions_have_room(&regions, bytes);
+	CHECK(pthread_mutex_unlock(&lock) == 0);
+	return has_room;
 }
 
 /*
@@ -82,22 +104,34 @@ map_file(size_t size)
 	return memory == MAP_FAILED ? NULL : memory;
 }
 
+static void *
+map_region(size_t size, unsigned *region)
+{
+	void *memory;
+
+	CHECK(pthread_mutex_lock(&lock) == 0);
+	memory = spill_regions_map(&regions, size, region);
+	CHECK(pthread_mutex_unlock(&lock) == 0);
+	return memory;
+}
+
 void *
 spill_allocate(size_t size, size_t heap_bytes)
 {
 	struct mapping *mapping;
+	unsigned region = 0;
 	void *memory;
 
 	/* After mem_tune(), hblkhd is the sum of the large heap allocations. */
-	if (path[0] == '\0' || mallinfo2().hblkhd + size <= budget + heap_bytes)
+	if (!is_enabled || mallinfo2().hblkhd + size <= budget + heap_bytes)
 		return NULL;
-	memory = map_file(size);
+	memory = regions.is_open ? map_region(size, &region) : map_file(size);
 	if (memory == NULL)
 		return NULL;
 	mapping = malloc(sizeof(*mapping));
 	CHECK(mapping != NULL);
 	CHECK(pthread_mutex_lock(&lock) == 0);
-	*mapping = (struct mapping){mappings, memory, size};
+	*mapping = (struct mapping){mappings, memory, size, region};
 	mappings = mapping;
 	CHECK(pthread_mutex_unlock(&lock) == 0);
 	return memory;
@@ -120,7 +154,7 @@ spill_size(const void *memory)
 	size_t size;
 
 	/* A process that forks must not find the lock taken. */
-	if (path[0] == '\0')
+	if (!is_enabled)
 		return 0;
 	CHECK(pthread_mutex_lock(&lock) == 0);
 	mapping = *find_link(memory);
@@ -129,13 +163,32 @@ spill_size(const void *memory)
 	return size;
 }
 
+void *
+spill_grow(void *memory, size_t size)
+{
+	struct mapping *mapping;
+	void *grown = MAP_FAILED;
+
+	CHECK(pthread_mutex_lock(&lock) == 0);
+	mapping = *find_link(memory);
+	CHECK(mapping != NULL);
+	if (spill_regions_extend(&regions, mapping->region, size))
+		grown = mremap(memory, mapping->size, size, MREMAP_MAYMOVE);
+	if (grown != MAP_FAILED) {
+		mapping->memory = grown;
+		mapping->size = size;
+	}
+	CHECK(pthread_mutex_unlock(&lock) == 0);
+	return grown == MAP_FAILED ? NULL : grown;
+}
+
 bool
 spill_free(void *memory)
 {
 	struct mapping **link;
 	struct mapping *mapping;
 
-	if (path[0] == '\0')
+	if (!is_enabled)
 		return false;
 	CHECK(pthread_mutex_lock(&lock) == 0);
 	link = find_link(memory);
@@ -146,6 +199,11 @@ spill_free(void *memory)
 	if (mapping == NULL)
 		return false;
 	CHECK(munmap(memory, mapping->size) == 0);
+	if (regions.is_open) {
+		CHECK(pthread_mutex_lock(&lock) == 0);
+		spill_regions_release(&regions, mapping->region);
+		CHECK(pthread_mutex_unlock(&lock) == 0);
+	}
 	free(mapping);
 	return true;
 }

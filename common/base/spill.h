@@ -8,6 +8,9 @@
  * from mapped temporary files. The kernel can write their pages out, and they
  * do not count towards RLIMIT_DATA.
  *
+ * Frontends and script workers do the same for a large transaction, which they
+ * hold several times: as commands, as written values and as a commit.
+ *
  * Failure    None: where the disk has no room, the heap is used.
  * Files      Each is unlinked as soon as it is open.
  * Threads    Any, after spill_enable().
@@ -31,6 +34,15 @@ size_t spill_default_budget(void);
  */
 void spill_enable(const char *directory, size_t budget_bytes);
 
+/*
+ * Like spill_enable(), for a process that cannot create files later. Call it
+ * once. Returns false, with errno, if spilling stays off.
+ */
+bool spill_enable_in_one_file(const char *directory, size_t budget_bytes);
+
+/* Returns true if that one file may grow by `bytes`. */
+bool spill_has_room(size_t bytes);
+
 /* The rest is for mem.c. */
 
 /*
@@ -51,5 +63,8 @@ size_t spill_size(const void *memory);
 
 /* Returns false for such memory, and does nothing. */
 bool spill_free(void *memory);
+
+/* Enlarges a spilled allocation without a copy. Returns NULL if it cannot. */
+void *spill_grow(void *memory, size_t size);
 
 #endif

@@ -223,6 +223,15 @@ find_log_level(const struct settings *settings)
 	return least;
 }
 
+void
+worker_spill_buffers(const struct settings *settings)
+{
+	if (!spill_enable_in_one_file(settings_string(settings, "data_dir"),
+		memory_budget(BUDGET_LARGE_BUFFERS, SIZE_MAX)))
+		log_event(LOG_WARN, "spill_unavailable", "reason=\"%s\"",
+		    strerror(errno));
+}
+
 static enum status
 worker_open(struct worker *worker, struct error *err)
 {

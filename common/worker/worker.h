@@ -119,4 +119,10 @@ void worker_stopped(struct worker *worker);
 /* Something is broken for good: logs it and ends with a failure. */
 void worker_fail(struct worker *worker, const struct error *err);
 
+/*
+ * Keeps large buffers beyond the worker's budget in a temporary file in the
+ * data directory (common/base/spill.h). Call it before worker_ready().
+ */
+void worker_spill_buffers(const struct settings *settings);
+
 #endif

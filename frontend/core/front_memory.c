@@ -5,6 +5,7 @@
 #include "common/net/spool_file.h"
 #include "common/net/stream_spool.h"
 #include "common/worker/settings.h"
+#include "common/worker/worker.h"
 #include "frontend/core/session/reply_source.h"
 #include "frontend/core/worker/front.h"
 
@@ -60,8 +61,10 @@ front_memory_open(struct front *front)
 	memory_quota_init(&front->copies, reserve);
 	front->spool_timer =
 	    loop_timer_create(front->loop, spool_slow_clients, front);
-	if (!front->role->has_no_store &&
-	    spool_file_open(settings_string(front->settings, "data_dir"),
+	if (front->role->has_no_store)
+		return;
+	worker_spill_buffers(front->settings);
+	if (spool_file_open(settings_string(front->settings, "data_dir"),
 		&front->spool, &err) != STATUS_OK)
 		log_event(
 		    LOG_WARN, "spool_unavailable", "reason=\"%s\"", err.text);

@@ -2,6 +2,7 @@
 #include "storaged/tree/tree_private.h"
 
 #include "common/base/arithmetic.h"
+#include "common/base/memory_budget.h"
 #include "common/lsm/view/memtable_place.h"
 #include "storaged/apply/apply.h"
 #include "storaged/options/shard_config.h"
@@ -29,6 +30,8 @@ create_memtable(const struct tree *tree, struct memtable_options *options,
 	    .fs = config->options.fs,
 	    .runtime = config->runtime_directory,
 	    .disk = config->directory,
+	    .prefers_disk = needed_bytes > config->options.memtable_bytes &&
+		needed_bytes > memory_budget(BUDGET_BATCH_MEMTABLE, SIZE_MAX),
 	};
 
 	if (options->capacity_bytes > least &&

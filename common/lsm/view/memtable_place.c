@@ -11,6 +11,9 @@
 #include "common/os/path.h"
 #include "common/store/store_files.h"
 
+/* A memtable that could be in memory takes at most this part of the disk. */
+#define DISK_DIVISOR 4U
+
 static enum status
 check_space(const struct memtable_place *place, const char *folder,
     uint64_t bytes, struct error *err)
@@ -71,6 +74,11 @@ memtable_place_create(const struct memtable_place *place,
 
 	*out = NULL;
 	store_file_path(path, place->runtime, STORE_MEMTABLE, options->number);
+	if (place->prefers_disk &&
+	    check_space(place, place->disk,
+		DISK_DIVISOR * options->capacity_bytes, &disk) == STATUS_OK &&
+	    create_on_disk(place, options, path, out, &disk) == STATUS_OK)
+		return STATUS_OK;
 	if (check_space(place, place->runtime,
 		options->capacity_bytes + MEMTABLE_PLACE_VIEWS_BYTES,
 		err) == STATUS_OK)

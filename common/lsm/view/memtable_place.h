@@ -29,6 +29,7 @@ struct memtable_place {
 	struct file_system *fs;
 	const char *runtime; /* RUNTIME/shard-N */
 	const char *disk; /* DATA/shard-N */
+	bool prefers_disk; /* if that has plenty of room */
 };
 
 /* Returns true if the runtime directory has room for `bytes` of memtables. */

@@ -8,7 +8,7 @@ LIBKVSTORE_MAJOR := 1
 LIBKVSTORE := $(BUILD)/lib/libkvstore
 LIBKVSTORE_SOURCES := \
     $(patsubst %,common/base/%.c,arena buffer check mem memory_budget \
-	spill status) \
+	spill spill_regions status) \
     common/codec/integer.c common/codec/key_slot.c common/command/key_space.c \
     $(patsubst %,common/shard/%.c,shard_info shard_map shard_report slot slot_set slot_table) \
     $(patsubst %,common/os/%.c,clock host) \

@@ -6,7 +6,7 @@
  *             frontend does, on the condition that the data that the script
  *             read is unchanged.
  * Peers       The supervisor over descriptor 3; frontends on its socket.
- * Privileges  Reads the data and the runtime directory; cannot write a file,
+ * Privileges  Reads the data and the runtime directory; cannot create a file,
  *             connect to a socket or start a program (common/worker/sandbox.h).
  * Signals     SIGTERM requests a restart; SIGINT and SIGHUP are ignored.
  * Exit codes  sysexits: 0 after STOP; 75 a script did not end at its limit.
@@ -282,6 +282,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 	    .on_limit = on_limit,
 	    .context = scripts};
 
+	worker_spill_buffers(settings);
 	open_store(scripts, settings);
 	scripts->pin_timer =
 	    pin_timer_create(worker_loop(worker), scripts->view, NULL, NULL);

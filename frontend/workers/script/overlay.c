@@ -4,6 +4,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
+#include "common/base/spill.h"
 #include "common/codec/checksum.h"
 #include "frontend/core/expiry/event_classes.h"
 #include "storaged/apply/write_set.h"
@@ -16,6 +17,12 @@
 
 /* A larger round is freed before its reply is built. */
 #define TRIM_BYTES_MIN (8u << 20)
+
+/* About what the largest round spills: its values, its log and its commit. */
+#define SPILLED_BYTES ((size_t)256 << 20)
+
+/* Values that keep changing their sizes leave free blocks in the pool. */
+#define POOL_BYTES_MAX ((size_t)1 << 30)
 
 static void
 link_key(struct overlay *overlay, uint32_t index)
@@ -46,8 +53,9 @@ static void
 clear_keys(struct overlay *overlay)
 {
 	for (uint32_t i = 0; i < overlay->count; i++)
-		if (!overlay->keys[i].is_held)
+		if (!overlay->keys[i].is_held && !overlay->keys[i].is_pooled)
 			mem_free(overlay->keys[i].value);
+	value_pool_deinit(&overlay->pool);
 	buffer_clear(&overlay->held_keys, KEEP_KEYS_MAX);
 	write_set_reset(overlay->writes, 0);
 	arena_deinit(&overlay->names);
@@ -59,7 +67,9 @@ clear_keys(struct overlay *overlay)
 		overlay->index = (struct overlay_index){0};
 	}
 	overlay->count = 0;
+	overlay->bytes_max = overlay->budget_bytes;
 	overlay->value_bytes = 0;
+	overlay->pooled_bytes = 0;
 	overlay->commit_bytes = 0;
 	overlay->range_count = 0;
 	overlay->has_large = false;
@@ -115,7 +125,7 @@ overlay_create(const struct tcp_store *snapshot)
 	struct overlay *overlay = mem_new(sizeof(*overlay));
 
 	overlay->snapshot = *snapshot;
-	overlay->bytes_max =
+	overlay->budget_bytes =
 	    memory_budget(BUDGET_TRANSACTION, OVERLAY_BYTES_MAX);
 	overlay->writes = write_set_create();
 	clear_keys(overlay);
@@ -177,6 +187,7 @@ overlay_continue(struct overlay *overlay, uint64_t now_ms)
 		    .script = NO_INDEX,
 		    .type = key.type,
 		    .database = key.database,
+		    .is_pooled = key.is_pooled,
 		    .is_written = true,
 		    .is_present = key.is_present,
 		    .has_new_deadline = key.deadline_ms != 0};
@@ -189,8 +200,9 @@ overlay_continue(struct overlay *overlay, uint64_t now_ms)
 void
 overlay_trim(struct overlay *overlay)
 {
-	bool is_large =
-	    overlay->value_bytes + buffer_size(&overlay->log) >= TRIM_BYTES_MIN;
+	bool is_large = overlay->value_bytes - overlay->pooled_bytes +
+		overlay->pool.memory.size_bytes + buffer_size(&overlay->log) >=
+	    TRIM_BYTES_MIN;
 
 	buffer_clear(&overlay->reply, KEEP_BYTES_MAX);
 	if (is_large || !can_continue(overlay))
@@ -364,20 +376,35 @@ overlay_use(struct overlay *overlay, unsigned database, struct slice name)
 	return key;
 }
 
+bool
+overlay_raise_limit(struct overlay *overlay)
+{
+	if (overlay->bytes_max == OVERLAY_BYTES_MAX ||
+	    !spill_has_room(SPILLED_BYTES))
+		return false;
+	overlay->bytes_max = OVERLAY_BYTES_MAX;
+	return true;
+}
+
 enum status
 overlay_check_size(
-    const struct overlay *overlay, size_t more_bytes, struct error *err)
+    struct overlay *overlay, size_t more_bytes, struct error *err)
 {
-	if (overlay->count < OVERLAY_KEYS_MAX &&
-	    overlay->names.size_bytes + overlay->value_bytes + more_bytes <=
-		overlay->bytes_max)
+	size_t bytes =
+	    overlay->names.size_bytes + overlay->value_bytes + more_bytes;
+
+	if (bytes > overlay->bytes_max)
+		(void)overlay_raise_limit(overlay);
+	if (overlay->count < OVERLAY_KEYS_MAX && bytes <= overlay->bytes_max &&
+	    overlay->pool.memory.size_bytes <= POOL_BYTES_MAX)
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
 	    "a script or transaction can use at most %u keys, of %zu MiB with "
 	    "the values that it writes; split it%s",
 	    OVERLAY_KEYS_MAX, overlay->bytes_max >> 20,
-	    overlay->bytes_max < OVERLAY_BYTES_MAX ? ", or raise memory.limit"
-						   : "");
+	    overlay->bytes_max < OVERLAY_BYTES_MAX
+		? ", free disk space, or raise memory.limit"
+		: "");
 }
 
 static bool

@@ -4,7 +4,6 @@
  * a loop that builds a string or fills a bitmap would take quadratic time. The
  * overlay owns its copy, and changes it in place.
  */
-#include "common/base/mem.h"
 #include "common/command/bit_field.h"
 #include "frontend/workers/script/overlay_private.h"
 
@@ -21,22 +20,6 @@ overlay_can_edit(const struct overlay *overlay, const struct command *command)
 	    value_type_is_inline_string(key->type) &&
 	    key->value_size >= LONG_STRING_BYTES &&
 	    command_result_bytes(command, key->value_size) <= VALUE_BYTES_MAX;
-}
-
-/* Pads the string with zeroes to `size` bytes. */
-static void
-extend(struct overlay *overlay, struct overlay_key *key, size_t size)
-{
-	size_t added = size - key->value_size;
-
-	if (added == 0)
-		return;
-	key->value = mem_resize(key->value, size);
-	memset(key->value + key->value_size, 0, added);
-	key->value_size = (uint32_t)size;
-	key->commit_bytes = key->value_size;
-	overlay->value_bytes += added;
-	overlay->commit_bytes += added;
 }
 
 /* Returns true if a bit has changed. */
@@ -69,7 +52,8 @@ overlay_edit(struct overlay *overlay, struct overlay_key *key,
 	struct buffer results = {0};
 	struct reply_builder reply;
 
-	extend(overlay, key, command_result_bytes(command, old_size));
+	overlay_extend_value(
+	    overlay, key, command_result_bytes(command, old_size));
 	if (command->op == COMMAND_OVERWRITE) {
 		size_t offset = command->delta == COMMAND_AT_END
 		    ? old_size

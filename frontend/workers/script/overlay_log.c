@@ -29,6 +29,13 @@ struct replay {
 };
 
 void
+overlay_log_drop(struct overlay *overlay)
+{
+	buffer_deinit(&overlay->log);
+	overlay->is_log_dropped = true;
+}
+
+void
 overlay_log_add(
     struct overlay *overlay, enum event_label label, struct slice commands)
 {
@@ -36,11 +43,12 @@ overlay_log_add(
 	    buffer_size(&overlay->log) + RECORD_HEADER_BYTES + commands.size;
 	uint8_t *record;
 
+	if (!overlay->is_log_dropped &&
+	    size + overlay->value_bytes > overlay->bytes_max)
+		(void)overlay_raise_limit(overlay);
 	if (size > BATCH_BYTES_MAX ||
-	    size + overlay->value_bytes > overlay->bytes_max) {
-		buffer_deinit(&overlay->log);
-		overlay->is_log_dropped = true;
-	}
+	    size + overlay->value_bytes > overlay->bytes_max)
+		overlay_log_drop(overlay);
 	if (overlay->is_log_dropped)
 		return;
 	record =

@@ -14,6 +14,7 @@
 #include "common/ipc/script_message.h"
 #include "common/types/value_type.h"
 #include "frontend/workers/script/overlay.h"
+#include "frontend/workers/script/value_pool.h"
 #include "storaged/apply/held_value.h"
 
 #define NO_INDEX UINT32_MAX
@@ -63,6 +64,7 @@ struct overlay_key {
 	bool is_present : 1; /* written, and not deleted */
 	bool is_dirty : 1; /* written in this round */
 	bool is_held : 1; /* the write set has the value: overlay_values.c */
+	bool is_pooled : 1; /* `value` is in overlay.pool */
 	bool was_held : 1; /* it is in overlay.held_keys */
 	bool is_large : 1; /* a large collection or chunked string, or a part */
 	bool is_indexed : 1;
@@ -90,7 +92,8 @@ struct overlay_index {
 };
 
 struct overlay {
-	size_t bytes_max; /* OVERLAY_BYTES_MAX, or less by its budget */
+	size_t budget_bytes; /* OVERLAY_BYTES_MAX, or less by memory.limit */
+	size_t bytes_max; /* the budget, unless the round spills */
 	struct tcp_store snapshot;
 	uint64_t now_ms; /* by which expiry is judged */
 	uint64_t shown_ms; /* the current time: see overlay_time.c */
@@ -109,6 +112,8 @@ struct overlay {
 	struct overlay_index index;
 	struct buffer held_keys; /* indexes of `keys`, uint32_t each */
 	size_t value_bytes; /* without held values */
+	size_t pooled_bytes; /* the part of them that is in the pool */
+	struct value_pool pool;
 	size_t commit_bytes; /* of the values that a commit must carry whole */
 	bool has_field_deadlines; /* a write has met or made such a hash */
 	bool has_large; /* a large collection was written */
@@ -193,9 +198,15 @@ overlay_use(struct overlay *overlay, unsigned database, struct slice name);
 /* Puts the current script and all earlier ones in one set. */
 void overlay_join_all(struct overlay *overlay);
 
+/*
+ * Raises bytes_max from the budget to OVERLAY_BYTES_MAX, if the disk has room
+ * for the excess. Returns true if the limit has changed.
+ */
+bool overlay_raise_limit(struct overlay *overlay);
+
 /* Fails if the keys, with `more_bytes` of new values, exceed a limit. */
-enum status overlay_check_size(const struct overlay *overlay, size_t more_bytes,
-    struct error *err) MUST_CHECK;
+enum status overlay_check_size(
+    struct overlay *overlay, size_t more_bytes, struct error *err) MUST_CHECK;
 
 /* Returns true if a FLUSHDB or FLUSHALL of this round covers the key. */
 bool overlay_is_flushed(
@@ -209,6 +220,10 @@ void overlay_flush(struct overlay *overlay, struct command range);
 /* Replaces the key's value with a copy of `value`. */
 void overlay_set_value(struct overlay *overlay, struct overlay_key *key,
     enum value_type type, struct slice value);
+
+/* Pads the key's own copy of its value with zeroes to `size` bytes. */
+void overlay_extend_value(
+    struct overlay *overlay, struct overlay_key *key, size_t size);
 
 /* Replaces the key's value with a reference to the write set. */
 void overlay_hold_value(struct overlay *overlay, struct overlay_key *key,
@@ -269,6 +284,9 @@ void overlay_index_visit(struct overlay *overlay, unsigned database,
     void (*visit)(void *context, const struct overlay_key *key), void *context);
 
 /* overlay_log.c */
+
+/* The round then commits the net change of every key. */
+void overlay_log_drop(struct overlay *overlay);
 
 /* Logs a group of the current script. Drops the log if it gets too large. */
 void overlay_log_add(

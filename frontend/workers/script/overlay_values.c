@@ -6,9 +6,13 @@
  */
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
+#include "common/base/spill.h"
 #include "common/types/large.h"
 #include "frontend/workers/script/overlay_private.h"
 #include "storaged/apply/write_set.h"
+
+/* Under a memory limit, values beyond this part of the budget are pooled. */
+#define HEAP_SHARE 4U
 
 /* Returns the bytes of a large value that any commit has to carry. */
 static size_t
@@ -50,10 +54,69 @@ describe_value(
 static void
 free_value(struct overlay *overlay, struct overlay_key *key)
 {
-	if (!key->is_held)
+	if (key->is_pooled) {
+		value_pool_free(&overlay->pool, key->value, key->value_size);
+		overlay->pooled_bytes -= key->value_size;
+		key->is_pooled = false;
+	} else if (!key->is_held) {
 		mem_free(key->value);
+	}
 	overlay->value_bytes -= key->value_size;
 	key->value_size = 0;
+}
+
+/* A value of SPILL_BYTES_MIN can move to a file by itself. */
+static bool
+needs_pool(const struct overlay *overlay, size_t size)
+{
+	return overlay->value_bytes - overlay->pooled_bytes + size >
+	    overlay->budget_bytes / HEAP_SHARE &&
+	    overlay->budget_bytes < OVERLAY_BYTES_MAX && size > 0 &&
+	    size < SPILL_BYTES_MIN;
+}
+
+/* Gives the key a new value of `size` bytes, which begins with `prefix`. */
+static void
+allocate_value(struct overlay *overlay, struct overlay_key *key,
+    struct slice prefix, size_t size)
+{
+	key->is_held = false;
+	key->is_pooled = needs_pool(overlay, size);
+	key->value = NULL;
+	key->value_size = (uint32_t)size;
+	if (size == 0)
+		return;
+	key->value = key->is_pooled ? value_pool_allocate(&overlay->pool, size)
+				    : mem_resize(NULL, size);
+	memcpy(key->value, prefix.data, prefix.size);
+	overlay->value_bytes += size;
+	overlay->pooled_bytes += key->is_pooled ? size : 0;
+}
+
+void
+overlay_extend_value(
+    struct overlay *overlay, struct overlay_key *key, size_t size)
+{
+	struct overlay_key old = *key;
+	size_t added = size - key->value_size;
+
+	if (added == 0)
+		return;
+	if (key->is_pooled ? size > value_pool_block_bytes(key->value_size)
+			   : needs_pool(overlay, size)) {
+		allocate_value(overlay, key, overlay_key_value(&old), size);
+		free_value(overlay, &old);
+	} else {
+		if (key->is_pooled)
+			overlay->pooled_bytes += added;
+		else
+			key->value = mem_resize(key->value, size);
+		key->value_size = (uint32_t)size;
+		overlay->value_bytes += added;
+	}
+	memset(key->value + size - added, 0, added);
+	key->commit_bytes = key->value_size;
+	overlay->commit_bytes += added;
 }
 
 static void
@@ -64,10 +127,7 @@ copy_value(struct overlay *overlay, struct overlay_key *key, struct slice value)
 		return;
 	}
 	free_value(overlay, key);
-	key->is_held = false;
-	key->value = value.size > 0 ? mem_dup(value.data, value.size) : NULL;
-	key->value_size = (uint32_t)value.size;
-	overlay->value_bytes += value.size;
+	allocate_value(overlay, key, value, value.size);
 }
 
 void

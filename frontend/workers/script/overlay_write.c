@@ -27,7 +27,7 @@
 /* A group that builds a larger value is staged, and rewrites nothing. */
 #define STAGED_BYTES_MIN (256u << 10)
 
-/* The write set is emptied at this fraction of overlay.bytes_max. */
+/* The write set is emptied at this fraction of overlay.budget_bytes. */
 #define HELD_SHARE 16u
 
 /* No other process sees these key prefixes, so all databases always exist. */
@@ -342,7 +342,12 @@ log_pop_as_removal(const struct group *group, const struct reply *reply)
 	    mutation_writer_begin(&writer), ELEMENTS_REMOVE, popped.type);
 	while (packed_next(&popped, &element))
 		mutation_writer_add(&writer, &element);
-	CHECK(mutation_writer_finish(&writer));
+	/* Each part repeats the key, so a long key can exceed a batch. */
+	if (!mutation_writer_finish(&writer)) {
+		overlay_log_drop(overlay);
+		batch_builder_deinit(&removal);
+		return true;
+	}
 	batch_builder_end_group(&removal);
 	cursor = batch_builder_since(&removal, &(struct batch_mark){0});
 	overlay_log_add(overlay,
@@ -419,11 +424,13 @@ edit_in_place(struct group *group)
 static size_t
 evaluation_bytes_max(const struct group *group)
 {
-	size_t budget = group->overlay->bytes_max;
+	size_t budget = group->overlay->budget_bytes;
 
 	if (group->is_attempt)
 		return group->held_bytes + budget;
-	return budget < OVERLAY_BYTES_MAX ? group->held_bytes + 2 * budget : 0;
+	return budget < OVERLAY_BYTES_MAX
+	    ? group->held_bytes + 2 * group->overlay->bytes_max
+	    : 0;
 }
 
 static enum status
@@ -462,10 +469,10 @@ evaluate_group(struct group *group, struct reply *out, struct error *err)
 	    evaluate_reading(&evaluation, &overlay->reply, err) != STATUS_OK)
 		return err->code;
 	if (held_values_are_full(
-		overlay->writes, overlay->bytes_max / HELD_SHARE))
+		overlay->writes, overlay->budget_bytes / HELD_SHARE))
 		overlay_copy_held(overlay);
 	if (exceeds_memory)
-		return overlay_check_size(overlay, overlay->bytes_max + 1, err);
+		return overlay_check_size(overlay, OVERLAY_BYTES_MAX + 1, err);
 	/* The reply needs no validation. It lacks a REPLY_FULL group. */
 	*out = (struct reply){.first_sequence = evaluation.first_sequence,
 	    .group_count = 1,
@@ -477,6 +484,7 @@ evaluate_group(struct group *group, struct reply *out, struct error *err)
 /*
  * The memory of the write set is only an upper bound of the held values. If a
  * group exceeds the limit with that, they are copied and it is evaluated again.
+ * So is a group whose failure has raised the limit.
  */
 static enum status
 evaluate_within_limit(struct group *group, struct reply *out, struct error *err)
@@ -484,11 +492,15 @@ evaluate_within_limit(struct group *group, struct reply *out, struct error *err)
 	struct overlay *overlay = group->overlay;
 
 	for (;;) {
+		size_t bytes_max = overlay->bytes_max;
+
 		group->held_bytes =
 		    write_set_memory(overlay->writes)->size_bytes;
 		if (evaluate_group(group, out, err) == STATUS_OK)
 			return STATUS_OK;
-		if (err->code != STATUS_INVALID || group->held_bytes == 0)
+		if (err->code != STATUS_INVALID ||
+		    (group->held_bytes == 0 &&
+			(group->is_attempt || bytes_max == overlay->bytes_max)))
 			return err->code;
 		overlay_copy_held(overlay);
 		group->key_count = 0;

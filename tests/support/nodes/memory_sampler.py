@@ -29,7 +29,8 @@ def allocated_bytes(directory: str) -> int:
             try:
                 if entry.is_dir(follow_symlinks=False):
                     total += allocated_bytes(entry.path)
-                elif entry.is_file():
+                # A link leads to a memtable on the disk.
+                elif entry.is_file(follow_symlinks=False):
                     total += 512 * entry.stat().st_blocks
             except FileNotFoundError:
                 continue

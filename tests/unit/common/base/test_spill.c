@@ -132,6 +132,36 @@ a_large_buffer_has_little_spare_capacity(void)
 	stop();
 }
 
+/* This case is the last, because the file stays open. */
+static void
+a_region_grows_and_is_zeroed_for_its_next_use(void)
+{
+	uint8_t *first;
+	uint8_t *second;
+
+	start(0);
+	if (!spill_enable_in_one_file(directory, 0) ||
+	    !spill_has_room(32 * MIB)) {
+		puts("NOT RUN: /tmp has no room for a sparse, unnamed file");
+		stop();
+		return;
+	}
+	stop();
+	CU_ASSERT_FALSE(spill_has_room(SIZE_MAX / 2));
+	first = memset(mem_new(8 * MIB), 1, 8 * MIB);
+	second = memset(mem_new(8 * MIB), 2, 8 * MIB);
+	first = mem_resize(first, 20 * MIB);
+	CU_ASSERT_EQUAL(spill_size(first), 20 * MIB);
+	memset(first + 8 * MIB, 3, 12 * MIB);
+	CU_ASSERT(first[0] == 1 && first[8 * MIB - 1] == 1 && second[0] == 2);
+	mem_free(first);
+	first = mem_new(9 * MIB);
+	CU_ASSERT_EQUAL(spill_size(first), 9 * MIB);
+	CU_ASSERT(first[0] == 0 && first[9 * MIB - 1] == 0 && second[0] == 2);
+	mem_free(first);
+	mem_free(second);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -141,6 +171,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(the_heap_serves_where_no_file_can_be_made),
 	    SUITE_CASE(a_large_arena_of_small_pieces_leaves_the_heap),
 	    SUITE_CASE(a_large_buffer_has_little_spare_capacity),
+	    SUITE_CASE(a_region_grows_and_is_zeroed_for_its_next_use),
 	};
 
 	return suite_run("spill", cases, SUITE_COUNT(cases), argc, argv);

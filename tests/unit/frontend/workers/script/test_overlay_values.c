@@ -79,7 +79,7 @@ set_up(const struct commands *type, unsigned count, size_t bytes_max)
 	memory_store_set_now(store, NOW_MS);
 	reads = memory_store_reads(store);
 	overlay = overlay_create(&reads);
-	overlay->bytes_max = bytes_max;
+	overlay->budget_bytes = bytes_max;
 	commands = script_commands_create(overlay, &server, NULL);
 	overlay_reset(overlay, NOW_MS);
 	overlay_begin(overlay, 1);
