@@ -7,6 +7,7 @@
 #ifndef COMMON_DOCUMENT_DOCUMENT_BUDGET_H
 #define COMMON_DOCUMENT_DOCUMENT_BUDGET_H
 
+#include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -18,12 +19,15 @@
 
 struct document_budget {
 	int64_t steps;
+	/* A signal handler exhausts the budget by this flag. May be NULL. */
+	const volatile sig_atomic_t *is_stopped;
 };
 
 static inline bool
 document_is_exhausted(const struct document_budget *budget)
 {
-	return budget->steps < 0;
+	return budget->steps < 0 ||
+	    (budget->is_stopped != NULL && *budget->is_stopped != 0);
 }
 
 /* Pays for passing over one value. Returns false if the budget is exhausted. */

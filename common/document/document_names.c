@@ -48,6 +48,12 @@ document_names_deinit(struct document_names *names)
 	mem_free(names->cells);
 }
 
+uint32_t
+document_names_offset(const struct document_names *names, struct slice name)
+{
+	return *find_cell(names, name) & ~CELL_TAKEN;
+}
+
 bool
 document_names_take(
     struct document_names *names, struct slice name, struct slice *value)

@@ -28,4 +28,8 @@ void document_names_deinit(struct document_names *names);
 bool document_names_take(
     struct document_names *names, struct slice name, struct slice *value);
 
+/* Returns the offset of a name in the object, or 0 if it is absent. */
+uint32_t
+document_names_offset(const struct document_names *names, struct slice name);
+
 #endif

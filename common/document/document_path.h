@@ -72,6 +72,8 @@ struct path_test {
 struct document_path {
 	struct path_segment *segments; /* NULL for the root */
 	bool is_legacy;
+	/* Shared by many paths on one document, if the caller sets it. */
+	struct document_index *index;
 };
 
 /* Returns true for the two spellings of the root, without parsing. */

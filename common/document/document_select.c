@@ -1,6 +1,7 @@
 #include "common/document/document_select.h"
 
 #include "common/document/document_compare.h"
+#include "common/document/document_index.h"
 
 #define CONSTANTS_MAX 16U
 
@@ -23,6 +24,8 @@ struct walk {
 	struct constants *constants;
 	document_visitor *visit;
 	void *context;
+	struct document_index *index;
+	bool is_index_shared; /* with other paths */
 };
 
 /* A comparison holds if it does for any pair of its operands' values. */
@@ -212,11 +215,38 @@ select_items(const struct walk *walk, const struct path_selector *selector,
 }
 
 static bool
+select_by_index(const struct walk *walk, const struct path_selector *selector,
+    const struct path_segment *rest, const struct document_match *node)
+{
+	struct document_item item;
+
+	return !document_index_find(
+		   walk->index, node->value, selector, walk->budget, &item) ||
+	    follow(walk, rest,
+		&(struct document_match){
+		    item.value, item.name.data, node->depth + 1});
+}
+
+/* `rank` counts the earlier selectors of a union such as $["a","b"]. */
+static bool
+apply_selector(const struct walk *walk, const struct path_selector *selector,
+    unsigned rank, const struct path_segment *rest,
+    const struct document_match *node)
+{
+	if ((walk->is_index_shared || rank >= DOCUMENT_INDEX_LOOKUPS_MIN) &&
+	    node->value.size >= DOCUMENT_INDEX_BYTES_MIN &&
+	    document_index_suits(selector))
+		return select_by_index(walk, selector, rest, node);
+	return select_items(walk, selector, rest, node);
+}
+
+static bool
 follow(const struct walk *walk, const struct path_segment *segment,
     const struct document_match *node)
 {
 	struct document_cursor cursor = document_items(node->value);
 	struct document_match child = {.depth = node->depth + 1};
+	unsigned rank = 0;
 	struct slice name;
 
 	if (segment == NULL)
@@ -229,7 +259,8 @@ follow(const struct walk *walk, const struct path_segment *segment,
 	     selector != NULL; selector = selector->next)
 		if ((selector->next != NULL &&
 			!document_spend(walk->budget, 0)) ||
-		    !select_items(walk, selector, segment->next, node))
+		    !apply_selector(
+			walk, selector, rank++, segment->next, node))
 			return false;
 	while (
 	    segment->is_recursive && next_child(walk, &cursor, &name, &child))
@@ -243,11 +274,14 @@ document_select(struct slice document, const struct document_path *path,
     struct document_budget *budget, document_visitor *visit, void *context)
 {
 	struct constants constants = {0};
-	const struct walk walk = {
-	    {document, document.data, 0}, budget, &constants, visit, context};
+	struct document_index own = {0};
+	const struct walk walk = {{document, document.data, 0}, budget,
+	    &constants, visit, context,
+	    path->index != NULL ? path->index : &own, path->index != NULL};
 
 	if (document.size > 0)
 		(void)follow(&walk, path->segments, &walk.root);
+	document_index_deinit(&own);
 }
 
 static bool

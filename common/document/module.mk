@@ -1,5 +1,5 @@
 $(call library,common/document,\
-    document_cbor.c document_float.c \
+    document_cbor.c document_draft.c document_float.c document_index.c \
     document_compact.c document_compare.c document_edit.c document_names.c \
     document_number.c document_path.c document_print.c document_select.c \
     document_value.c,common/base common/codec,-lm)

@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "common/document/document_compact.h"
 #include "common/document/document_compare.h"
+#include "common/document/document_draft.h"
 #include "common/document/document_edit.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -28,7 +29,7 @@ is_stored_text(struct slice text)
 static bool
 read_match(void *context, const struct document_match *match)
 {
-	struct document_budget budget = {STEPS_MAX};
+	struct document_budget budget = {.steps = STEPS_MAX};
 	struct buffer text = {0};
 	struct document_printer printer = {.out = &text,
 	    .size_max = OUTPUT_BYTES_MAX,
@@ -53,7 +54,7 @@ static void
 apply(struct slice document, const struct document_path *path,
     const struct document_edit *edit)
 {
-	struct document_budget budget = {STEPS_MAX};
+	struct document_budget budget = {.steps = STEPS_MAX};
 	struct buffer result = {0};
 	struct document_printer printer = {
 	    .out = &result, .size_max = OUTPUT_BYTES_MAX};
@@ -95,11 +96,50 @@ apply_all(struct slice document, const struct document_path *path,
 	}
 }
 
+static void
+assign_twice(struct slice document, const struct document_path *path,
+    struct slice operand)
+{
+	struct document_budget budget = {.steps = STEPS_MAX};
+	struct document_draft draft = {0};
+	struct buffer result = {0};
+	struct document_printer printer = {
+	    .out = &result, .size_max = OUTPUT_BYTES_MAX};
+
+	for (int i = 0; i < 2; i++)
+		(void)document_draft_assign(
+		    &draft, document, path, operand, &budget);
+	document_draft_print(&draft, document, &budget, &printer);
+	CHECK(printer.is_full || document_is_exhausted(&budget) ||
+	    !is_stored_text(document) || is_stored_text(buffer_slice(&result)));
+	document_draft_deinit(&draft);
+	buffer_deinit(&result);
+}
+
+/* Repeats the items of a document until it is large enough for an index. */
+static void
+assign_in_large(struct slice document, const struct document_path *path,
+    struct slice operand)
+{
+	struct buffer large = {0};
+
+	if (document.size < 2)
+		return;
+	buffer_append_byte(&large, document.data[0]);
+	while (buffer_size(&large) < DOCUMENT_INDEX_BYTES_MIN) {
+		buffer_append_slice(&large, document_inside(document));
+		buffer_append_byte(&large, ',');
+	}
+	buffer_append_slice(&large, text_behind(document, 1));
+	assign_twice(buffer_slice(&large), path, operand);
+	buffer_deinit(&large);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct slice document = slice_of(data, size);
-	struct document_budget budget = {STEPS_MAX};
+	struct document_budget budget = {.steps = STEPS_MAX};
 	struct arena memory = {0};
 	struct document_path path;
 	struct slice operand;
@@ -113,8 +153,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (document_path_parse(
 		slice_of(copy, text.size), &memory, &path, &err) == STATUS_OK) {
 		document_select(document, &path, &budget, read_match, &operand);
-		if (is_stored_text(operand))
+		if (is_stored_text(operand)) {
 			apply_all(document, &path, operand);
+			assign_twice(document, &path, operand);
+			assign_in_large(document, &path, operand);
+		}
 	}
 	mem_free(copy);
 	arena_deinit(&memory);

@@ -10,6 +10,7 @@
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_STAGED_H
 #define FRONTEND_REDIS_COMMANDS_RESP_STAGED_H
 
+#include <signal.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -24,6 +25,7 @@ struct function_compiler;
 struct resp_staging {
 	uint32_t client;
 	const struct function_compiler *compiler; /* for FUNCTION LOAD */
+	const volatile sig_atomic_t *is_stopped; /* by scripts.timeout */
 	bool is_forbidden; /* the frontend will not build for it */
 	bool is_disk_short;
 	/* Other transactions have written to the overlay before this one. */

@@ -1,5 +1,8 @@
 #include "frontend/redis/json/json_call.h"
 
+#include <inttypes.h>
+
+#include "common/base/arithmetic.h"
 #include "common/base/memory_budget.h"
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
@@ -9,9 +12,16 @@
 #include "common/types/value_module.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/redis/commands/document_route.h"
+#include "frontend/redis/commands/resp_staged.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 #define STEPS_MAX (1 << 24)
+
+/*
+ * A path in a large document gets more. An array of digits has a value in every
+ * second byte, and an edit with a filter takes up to 12 steps for each.
+ */
+#define STEPS_PER_BYTE 6U
 
 /*
  * Beyond these, a read leaves the frontend for a script worker. The reads of a
@@ -26,11 +36,23 @@ json_begin(struct json_call *json, struct resp_call *call)
 	size_t mark = buffer_size(call->out);
 
 	*json = (struct json_call){.call = call,
-	    .budget = {call->may_move ? FRONTEND_STEPS_MAX : STEPS_MAX},
+	    .budget = {call->may_move ? FRONTEND_STEPS_MAX : STEPS_MAX,
+		call->staging != NULL ? call->staging->is_stopped : NULL},
+	    .steps_max = STEPS_MAX,
 	    .reply = {.out = call->out,
 		.size_max = mark +
 		    memory_budget(BUDGET_DOCUMENTS, RESP_REPLY_BYTES_MAX)},
 	    .mark = mark};
+}
+
+void
+json_renew_budget(struct json_call *json)
+{
+	if (json->budget.is_stopped == NULL || json->budget.steps < 0)
+		return;
+	json->steps_max =
+	    (int64_t)u64_max(STEPS_MAX, STEPS_PER_BYTE * json->document.size);
+	json->budget.steps = json->steps_max;
 }
 
 static void
@@ -70,8 +92,12 @@ json_end(struct json_call *json)
 		return resp_refuse_limit(call,
 		    "ERR the reply would have over %zu bytes",
 		    json->reply.size_max - json->mark);
-	return resp_refuse_limit(
-	    call, "ERR the path exceeds the limit of %d steps", STEPS_MAX);
+	if (json->budget.steps >= 0)
+		return resp_refuse_limit(call,
+		    "ERR the command takes too much time (scripts.timeout)");
+	return resp_refuse_limit(call,
+	    "ERR the path exceeds the limit of %" PRId64 " steps",
+	    json->steps_max);
 }
 
 bool
@@ -128,6 +154,7 @@ json_take_path(struct json_call *json, uint32_t index)
 	    index < call->count ? call->arguments[index] : slice_of_string(".");
 	struct error err;
 
+	json_renew_budget(json);
 	arena_clear(&json->path_memory);
 	if (document_path_parse(text, &json->path_memory, &json->path, &err) !=
 	    STATUS_OK)
@@ -183,6 +210,7 @@ look_up(struct json_call *json, uint32_t index, bool skips_other_types)
 		call->batch = NULL;
 	json->is_unread = !read_document(json, index, skips_other_types);
 	call->batch = batch;
+	json_renew_budget(json);
 	if (!json->is_unread || written == json->mark)
 		return !json->is_unread;
 	/* The error replaces the reply for the command's earlier keys. */

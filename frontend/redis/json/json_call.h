@@ -20,6 +20,7 @@
 struct json_call {
 	struct resp_call *call;
 	struct document_budget budget;
+	int64_t steps_max; /* of the current path */
 	struct document_printer reply; /* appends to call->out */
 	size_t mark; /* where the reply begins */
 	struct document_path path;
@@ -37,6 +38,12 @@ enum answer json_end(struct json_call *json);
 
 /* Returns false if the work or the reply is too large. */
 bool json_is_within_limits(struct json_call *json);
+
+/*
+ * Gives the next path or document a new budget. This happens only in a script
+ * worker, where scripts.timeout limits the whole command.
+ */
+void json_renew_budget(struct json_call *json);
 
 /* These replace the reply, and return false. */
 bool json_reject(struct json_call *json, const char *error);

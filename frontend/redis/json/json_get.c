@@ -1,5 +1,6 @@
 /* JSON.GET and JSON.MGET, which reply with JSON text. */
 #include "common/codec/json_text.h"
+#include "common/document/document_index.h"
 #include "common/types/members.h"
 #include "frontend/redis/commands/document_route.h"
 #include "frontend/redis/json/json_call.h"
@@ -114,6 +115,7 @@ static bool
 print_paths(struct json_call *json, const struct get_arguments *arguments)
 {
 	const struct resp_call *call = json->call;
+	struct document_index shared = {0};
 	struct document_style ignored;
 	struct arena memory = {0};
 	struct members seen;
@@ -133,9 +135,14 @@ print_paths(struct json_call *json, const struct get_arguments *arguments)
 		json_text_append(&json->operand, call->arguments[index]);
 		buffer_append_byte(&json->operand, ':');
 		document_print(&json->reply, buffer_slice(&json->operand));
-		exists = json_take_path(json, index) &&
-		    print_matches(json, arguments->is_legacy);
+		exists = json_take_path(json, index);
+		if (arguments->path_count >= DOCUMENT_INDEX_LOOKUPS_MIN)
+			json->path.index = &shared;
+		exists = exists && print_matches(json, arguments->is_legacy) &&
+		    !json->reply.is_full;
 	}
+	json->path.index = NULL;
+	document_index_deinit(&shared);
 	document_print_text(&json->reply, "}");
 	arena_deinit(&memory);
 	return exists;

@@ -1,5 +1,6 @@
 /* JSON.SET, JSON.MERGE and JSON.MSET, which can create keys and members. */
 #include "common/base/memory_budget.h"
+#include "common/base/spill.h"
 #include "common/base/text.h"
 #include "common/command/batch.h"
 #include "common/command/limits.h"
@@ -200,12 +201,64 @@ add_to_group(
 	size_t bytes_max = memory_budget(BUDGET_DOCUMENTS, BATCH_BYTES_MAX);
 
 	*group_bytes += command->value.size;
+	if (*group_bytes > bytes_max && spill_has_room(BATCH_BYTES_MAX))
+		bytes_max = BATCH_BYTES_MAX;
 	return (*group_bytes <= bytes_max &&
 		   batch_builder_add(call->batch, command)) ||
 	    resp_reject_limit(call,
 		"ERR not applied: JSON.MSET writes at most %zu bytes and %u "
 		"keys",
 		bytes_max, BATCH_COMMANDS_MAX);
+}
+
+/* Moves `result` to `value`, as the document of the key's next item. */
+static void
+continue_with(
+    struct json_call *json, struct buffer *result, struct buffer *value)
+{
+	buffer_deinit(value);
+	*value = *result;
+	*result = (struct buffer){0};
+	json->document = text_behind(buffer_slice(value), 1);
+	json->is_found = true;
+}
+
+/* Applies the assignments of a draft to the document, and empties the draft. */
+static bool
+apply_draft(
+    struct json_call *json, struct document_draft *draft, struct buffer *value)
+{
+	struct buffer result = {0};
+	bool fits = draft->count == 0 || json_write_draft(json, draft, &result);
+
+	if (fits && draft->count > 0)
+		continue_with(json, &result, value);
+	buffer_deinit(&result);
+	document_draft_deinit(draft);
+	return fits;
+}
+
+static bool
+apply_item(struct json_call *json, uint32_t index, struct document_draft *draft,
+    struct buffer *value)
+{
+	const struct assignment assignment = {index, DOCUMENT_REPLACE, 0};
+	struct json_write write = {0};
+	bool is_applied;
+
+	if (!take_item(json, index))
+		return false;
+	if (json->is_found &&
+	    document_draft_assign(draft, json->document, &json->path,
+		buffer_slice(&json->operand), &json->budget))
+		return !document_draft_is_full(draft) ||
+		    apply_draft(json, draft, value);
+	is_applied = apply_draft(json, draft, value) &&
+	    assign(json, &assignment, &write);
+	if (is_applied)
+		continue_with(json, &write.value, value);
+	json_write_deinit(&write);
+	return is_applied;
 }
 
 /*
@@ -216,26 +269,20 @@ static uint32_t
 apply_items(struct json_call *json, const struct item_lists *lists,
     uint32_t index, uint32_t end, struct buffer *value)
 {
+	struct document_draft draft = {0};
+
 	if (!json_look_up(json, index))
 		return index;
-	for (; index != 0 && index < end;
-	     index = lists->next[index / ITEM_ARGUMENTS]) {
-		const struct assignment assignment = {
-		    index, DOCUMENT_REPLACE, 0};
-		struct json_write write = {0};
+	while (index != 0 && index < end) {
+		uint32_t next = lists->next[index / ITEM_ARGUMENTS];
 
-		if (take_item(json, index) &&
-		    assign(json, &assignment, &write)) {
-			buffer_deinit(value);
-			*value = write.value;
-			write.value = (struct buffer){0};
-			json->document = text_behind(buffer_slice(value), 1);
-			json->is_found = true;
-		} else {
+		if (!apply_item(json, index, &draft, value) ||
+		    ((next == 0 || next >= end) &&
+			!apply_draft(json, &draft, value)))
 			end = index;
-		}
-		json_write_deinit(&write);
+		index = next;
 	}
+	document_draft_deinit(&draft);
 	return end;
 }
 

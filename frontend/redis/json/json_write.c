@@ -1,5 +1,6 @@
 #include "frontend/redis/json/json_write.h"
 
+#include "common/base/arithmetic.h"
 #include "common/document/document_compact.h"
 #include "common/types/opaque.h"
 #include "common/types/value_module.h"
@@ -31,19 +32,41 @@ reject_size(struct json_call *json)
 	return json_fail(json, &err);
 }
 
+/* Begins an opaque value of about the document's size plus `added_bytes`. */
+static struct document_printer
+begin_value(
+    const struct json_call *json, size_t added_bytes, struct buffer *value)
+{
+	/* A document from before the limit was lowered can still shrink. */
+	size_t size_max = u64_max(
+	    json->call->server->value_bytes_max, json->document.size + 1);
+
+	(void)buffer_reserve(value,
+	    u64_min(json->document.size + added_bytes + SPARE_BYTES, size_max));
+	opaque_begin(value, (enum value_type)VALUE_JSON);
+	return (struct document_printer){.out = value, .size_max = size_max};
+}
+
+bool
+json_write_draft(struct json_call *json, const struct document_draft *draft,
+    struct buffer *value)
+{
+	struct document_printer printer =
+	    begin_value(json, draft->memory.size_bytes, value);
+
+	json_renew_budget(json);
+	document_draft_print(draft, json->document, &json->budget, &printer);
+	return printer.is_full ? reject_size(json)
+			       : json_is_within_limits(json);
+}
+
 bool
 json_write_edit(struct json_write *write, struct json_call *json,
     const struct document_edit *edit)
 {
-	struct document_printer printer = {.out = &write->value,
-	    .size_max = json->call->server->value_bytes_max};
-	size_t expected = json->document.size + edit->name.size +
-	    edit->operand.size + SPARE_BYTES;
+	struct document_printer printer;
 	struct error err;
 
-	/* A document from before the limit was lowered can still shrink. */
-	if (printer.size_max <= json->document.size)
-		printer.size_max = json->document.size + 1;
 	json_write_deinit(write);
 	document_editor_init(
 	    &write->editor, json->document, edit, &json->budget);
@@ -51,9 +74,8 @@ json_write_edit(struct json_write *write, struct json_call *json,
 	    json->document, &json->path, &json->budget, mark_match, write);
 	if (write->editor.marks == NULL)
 		return json_is_within_limits(json);
-	(void)buffer_reserve(&write->value,
-	    expected < printer.size_max ? expected : printer.size_max);
-	opaque_begin(&write->value, (enum value_type)VALUE_JSON);
+	printer = begin_value(
+	    json, edit->name.size + edit->operand.size, &write->value);
 	if (document_rewrite(&write->editor, json->document, &printer, &err) !=
 	    STATUS_OK)
 		return json_fail(json, &err);

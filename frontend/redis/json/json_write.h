@@ -5,6 +5,7 @@
 #define FRONTEND_REDIS_JSON_JSON_WRITE_H
 
 #include "common/command/command.h"
+#include "common/document/document_draft.h"
 #include "common/document/document_edit.h"
 #include "frontend/redis/json/json_call.h"
 
@@ -20,6 +21,10 @@ struct json_write {
 /* Builds the edited value, and frees an earlier one in `write`. */
 bool json_write_edit(struct json_write *write, struct json_call *json,
     const struct document_edit *edit);
+
+/* Builds the opaque value for a draft of the call's document. */
+bool json_write_draft(struct json_call *json,
+    const struct document_draft *draft, struct buffer *value);
 
 void json_write_deinit(struct json_write *write);
 

@@ -16,8 +16,8 @@ static bool
 select_matches(const struct source *source, const struct index_field *field,
     document_visitor *visit, void *context)
 {
-	struct document_budget budget = {
-	    PATH_STEPS_MIN + PATH_STEPS_PER_BYTE * (int64_t)source->json.size};
+	struct document_budget budget = {.steps = PATH_STEPS_MIN +
+		PATH_STEPS_PER_BYTE * (int64_t)source->json.size};
 
 	document_select(source->json, &field->path, &budget, visit, context);
 	return !document_is_exhausted(&budget);

@@ -514,6 +514,7 @@ run_next(struct script_round *round, const struct script_request *request,
 	script_commands_reset(round->commands,
 	    &(struct resp_staging){.client = request->client,
 		.compiler = &round->compiler,
+		.is_stopped = &round->is_stopped,
 		.is_forbidden = !script_request_allows_builds(request),
 		.is_disk_short = round->is_disk_short,
 		.follows_others = round->count > 0 || round->is_continued});

@@ -16,7 +16,7 @@ collect(void *context, const struct document_match *match)
 static void
 expect(const char *document, const char *text, const char *expected)
 {
-	struct document_budget budget = {1000};
+	struct document_budget budget = {.steps = 1000};
 	struct document_path path;
 	struct arena memory = {0};
 	struct buffer out = {0};
