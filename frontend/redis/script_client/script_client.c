@@ -29,6 +29,8 @@
  * frontend. If the slow script were in our round, it would have reported that.
  */
 #define SILENCE_MS 1000u
+/* A worker is also silent while it receives a large transaction. */
+#define SILENCE_MS_PER_MIB 50u
 
 /* Size limit of one message to a worker, unless a single script exceeds it. */
 #define ROUND_BYTES_MAX (4u << 20)
@@ -70,7 +72,7 @@ struct runner {
 	char path[PATH_BYTES_MAX];
 	enum runner_state state;
 	uint64_t round;
-	uint64_t sent_ms;
+	uint64_t silence_end_ms;
 	struct script_calls calls; /* of its round; SLOW: the slow one */
 };
 
@@ -469,7 +471,8 @@ send_round(struct script_client *client, enum script_selection selection)
 		return;
 	runner->state = RUNNER_RUNNING;
 	runner->round = client->last_round;
-	runner->sent_ms = loop_now_ms(client->loop);
+	runner->silence_end_ms = loop_now_ms(client->loop) + SILENCE_MS +
+	    (buffer_size(&client->message) >> 20) * SILENCE_MS_PER_MIB;
 	ipc_client_send(
 	    runner->ipc, IPC_SCRIPT, buffer_slice(&client->message));
 	buffer_clear(&client->message, ROUND_BYTES_MAX);
@@ -764,7 +767,7 @@ on_tick(void *context)
 
 		is_idle &= runner->state == RUNNER_IDLE;
 		if (runner->state != RUNNER_RUNNING ||
-		    now_ms - runner->sent_ms < SILENCE_MS ||
+		    now_ms < runner->silence_end_ms ||
 		    find_free(client) == NULL)
 			continue;
 		release(runner, &calls);
