@@ -77,7 +77,7 @@ on_reconnect(void *context)
 	struct ipc_client *client = context;
 	struct sp_connection_options options = {
 	    .protocol = SP_REQUESTER,
-	    .body_bytes_max = IPC_HEADER_BYTES + IPC_PAYLOAD_BYTES_MAX,
+	    .body_bytes_max = IPC_HEADER_BYTES + IPC_SCRIPT_REPLY_BYTES_MAX,
 	    .on_open = on_open,
 	    .on_message = on_message,
 	    .on_lost = on_gone,

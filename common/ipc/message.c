@@ -50,7 +50,7 @@ void
 ipc_header_encode(uint8_t header[IPC_HEADER_BYTES], enum ipc_type type,
     enum status status, size_t payload_size)
 {
-	CHECK(payload_size <= IPC_PAYLOAD_BYTES_MAX);
+	CHECK(payload_size <= IPC_SCRIPT_REPLY_BYTES_MAX);
 	u32_store(header, IPC_MAGIC);
 	u16_store(header + 4, IPC_VERSION);
 	u16_store(header + 6, (uint16_t)type);

@@ -22,6 +22,8 @@
 #define IPC_HEADER_BYTES 16
 /* A batch or a reply fits, with room for its framing. */
 #define IPC_PAYLOAD_BYTES_MAX ((size_t)BATCH_BYTES_MAX + 64 * 1024)
+/* A script worker returns a batch and a reply together. */
+#define IPC_SCRIPT_REPLY_BYTES_MAX (2 * IPC_PAYLOAD_BYTES_MAX)
 /* A reply whose status is a failure may say why, whatever its type. */
 #define IPC_ERROR_BYTES_MAX 256
 /* Of a READ, in place of an index: see message.def. */

@@ -385,7 +385,7 @@ script_reply_add_damage(struct buffer *reply, uint32_t count, uint64_t table)
 	struct error ignored;
 
 	if (buffer_size(reply) + sizeof(uint32_t) + note_bytes >
-		IPC_PAYLOAD_BYTES_MAX ||
+		IPC_SCRIPT_REPLY_BYTES_MAX ||
 	    script_reply_check(
 		buffer_slice(reply), count, &refusals, &ignored) != STATUS_OK)
 		return;

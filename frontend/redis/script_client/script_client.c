@@ -612,9 +612,7 @@ await_slow(struct runner *runner, uint32_t number)
 		slow = TAILQ_NEXT(slow, link);
 	slow->is_slow = true;
 	if (!script_call_is_oldest(slow)) {
-		/*
-		 * It depends on earlier scripts, so it runs again after them.
-		 */
+		/* The script must run again, after those it depends on. */
 		slow->runs_alone = true;
 		release(runner, &others);
 		requeue(runner->client, &others);

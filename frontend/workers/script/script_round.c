@@ -45,8 +45,8 @@
  * The size of all replies and commits. The rest of a message is for ACL
  * denials, the header of each result, and the count of unlisted calls.
  */
-#define ANSWER_BYTES_MAX                                         \
-	(IPC_PAYLOAD_BYTES_MAX - 2 * SCRIPT_REFUSALS_BYTES_MAX - \
+#define ANSWER_BYTES_MAX                                              \
+	(IPC_SCRIPT_REPLY_BYTES_MAX - 2 * SCRIPT_REFUSALS_BYTES_MAX - \
 	    SCRIPTS_MAX * (20 + SCRIPT_NAME_BYTES))
 
 #define KEEP_BYTES_MAX (1u << 20)
@@ -566,7 +566,8 @@ add_batch(struct script_round *round, uint32_t set, struct error *err)
 	if (batch_builder_commands_bytes(batch) > KEEP_BYTES_MAX)
 		batch_builder_deinit(batch);
 	if (buffer_size(&round->replies) + buffer_size(&round->batches) +
-		buffer_size(&round->published) >
+		buffer_size(&round->published) +
+		buffer_size(&round->new_names) >
 	    ANSWER_BYTES_MAX)
 		return error_set(err, STATUS_INVALID, SCRIPT_ERROR_SIZE);
 	return STATUS_OK;
