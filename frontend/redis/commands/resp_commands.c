@@ -12,7 +12,6 @@
 #include "common/shard/slot.h"
 #include "frontend/access/command_set.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/commands/resp_watch.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 #define NAME_BYTES_MAX 24
@@ -227,7 +226,7 @@ check_arity(struct resp_call *call)
 		return true;
 	/* Such an EXEC discards, even where there is nothing. */
 	if (command->kind == KIND_EXEC)
-		resp_watches_end(call->session);
+		call->session->is_watching = false;
 	return resp_reject(call,
 	    "%s wrong number of arguments for '%s' command",
 	    command->kind == KIND_EXEC ? EXEC_ABORTED : "ERR",
