@@ -15,7 +15,7 @@
  *             journal_open() has read is durable when it returns.
  * Failure     After a failed write or sync nothing is known of that segment:
  *             every later call returns that first error again and touches no
- *             file. Opening anew writes what is readable again.
+ *             file. The next opening rewrites the readable records.
  *             Only that there is no space for another segment is no such
  *             failure: journal_append() says NO_SPACE, and nothing changed.
  * Ownership   The journal owns the files "*.log", "*.next", "*.spare", "*.new"

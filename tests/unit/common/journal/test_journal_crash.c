@@ -582,7 +582,7 @@ cut_resumption(
 }
 
 static void
-power_cuts_before_and_after_opening_on_a_full_disk_lose_nothing(void)
+power_cuts_around_opening_on_a_full_disk_lose_nothing(void)
 {
 	for (int mapped = 0; mapped <= 1; mapped++) {
 		struct crash crash;
@@ -664,7 +664,7 @@ write_first_page_only(struct file_system *fs, int fd, const void *bytes,
 }
 
 static void
-sparse_tail_on_a_full_disk_refuses_appends_until_there_is_space(void)
+sparse_tail_on_a_full_disk_refuses_appends_for_now(void)
 {
 	struct file_system fs = *file_system_real();
 	struct journal_fixture f;
@@ -704,14 +704,12 @@ main(int argc, char **argv)
 	    SUITE_CASE(released_journal_keeps_a_segment_that_begins_it),
 	    SUITE_CASE(poisoned_segment_is_never_used_again),
 	    SUITE_CASE(name_behind_the_tail_does_not_come_back),
-	    SUITE_CASE(
-		power_cuts_before_and_after_opening_on_a_full_disk_lose_nothing),
+	    SUITE_CASE(power_cuts_around_opening_on_a_full_disk_lose_nothing),
 	    SUITE_CASE(
 		opening_on_a_full_disk_writes_the_pages_of_a_failed_sync),
 	    SUITE_CASE(
 		opening_on_a_full_disk_keeps_a_segment_begun_ahead_and_a_spare),
-	    SUITE_CASE(
-		sparse_tail_on_a_full_disk_refuses_appends_until_there_is_space),
+	    SUITE_CASE(sparse_tail_on_a_full_disk_refuses_appends_for_now),
 	};
 
 	return suite_run(
