@@ -143,7 +143,7 @@ repair_without(const char *part)
 	const struct db_repair_options options = {
 	    .apply = true, .on_line = note_repair};
 	struct data_folder *folder = open_stopped();
-	struct number_list files = {0};
+	struct path_list files = {0};
 	struct db_repair_report report;
 
 	store_files_list_all(&files, folders.data);
@@ -181,7 +181,7 @@ the_value_and_its_feature_survive_a_kill_and_a_lost_manifest(void)
 static void
 a_repair_deletes_a_value_whose_bytes_are_lost(void)
 {
-	struct number_list files = {0};
+	struct path_list files = {0};
 	const char *newest = "";
 
 	start();

@@ -357,7 +357,7 @@ a_rebuilt_manifest_keeps_the_table_and_the_jump(void)
 {
 	const struct db_repair_options options = {
 	    .apply = true, .on_line = note_repair};
-	struct number_list files = {0};
+	struct path_list files = {0};
 	struct db_repair_report report;
 	struct data_folder *folder;
 

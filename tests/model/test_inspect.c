@@ -75,7 +75,7 @@ write_some(struct stage *stage, unsigned batches)
 static uint64_t
 hash_files(const struct stage *stage)
 {
-	struct number_list *files = calloc(1, sizeof(*files));
+	struct path_list *files = calloc(1, sizeof(*files));
 	uint64_t sum = 0;
 	struct error err;
 
@@ -199,7 +199,7 @@ static void
 no_flipped_bit_makes_a_sound_store_lie(void)
 {
 	struct stage stage;
-	struct number_list *files = calloc(1, sizeof(*files));
+	struct path_list *files = calloc(1, sizeof(*files));
 	struct db_check_report report;
 	const char *flips = getenv("TEST_FLIPS");
 	unsigned count =

@@ -57,7 +57,7 @@ stage_deinit(struct stage *stage)
 static void
 copy_store(struct stage *stage)
 {
-	struct number_list *files = calloc(1, sizeof(*files));
+	struct path_list *files = calloc(1, sizeof(*files));
 	char path[PATH_BYTES_MAX];
 	struct error err;
 
@@ -90,7 +90,7 @@ static void
 find_file(const struct stage *stage, const char *below, const char *part,
     char out[PATH_BYTES_MAX])
 {
-	struct number_list *files = calloc(1, sizeof(*files));
+	struct path_list *files = calloc(1, sizeof(*files));
 
 	store_files_list(files, stage->copy, below);
 	out[0] = '\0';
@@ -425,7 +425,7 @@ a_lost_manifest_is_made_from_the_tables(void)
 static uint64_t
 look_of_copy(const struct stage *stage)
 {
-	struct number_list *files = calloc(1, sizeof(*files));
+	struct path_list *files = calloc(1, sizeof(*files));
 	uint64_t look = 0;
 
 	store_files_list_all(files, stage->copy);
@@ -441,7 +441,7 @@ static void
 each_missing_file_is_refused_by_name(void)
 {
 	struct stage stage;
-	struct number_list *files = calloc(1, sizeof(*files));
+	struct path_list *files = calloc(1, sizeof(*files));
 	unsigned refused = 0;
 
 	stage_init(&stage);
@@ -590,7 +590,7 @@ static void
 after_any_flipped_bit_a_repair_is_sound_and_honest(void)
 {
 	struct stage stage;
-	struct number_list *files = calloc(1, sizeof(*files));
+	struct path_list *files = calloc(1, sizeof(*files));
 	const char *flips = getenv("TEST_FLIPS");
 	unsigned count =
 	    flips != NULL ? (unsigned)strtoul(flips, NULL, 10) : FLIPS;

@@ -48,7 +48,7 @@ store_folders_identify(
 }
 
 struct listing {
-	struct number_list *files;
+	struct path_list *files;
 	const char *directory;
 };
 
@@ -56,7 +56,7 @@ static enum status
 on_name(void *context, const char *name, struct error *err)
 {
 	struct listing *listing = context;
-	struct number_list *files = listing->files;
+	struct path_list *files = listing->files;
 
 	CU_ASSERT_FATAL(files->count < STORE_FILES_MAX);
 	path_join(files->paths[files->count++], listing->directory, name);
@@ -64,7 +64,7 @@ on_name(void *context, const char *name, struct error *err)
 }
 
 void
-store_files_list(struct number_list *files, const char *data, const char *below)
+store_files_list(struct path_list *files, const char *data, const char *below)
 {
 	char path[PATH_BYTES_MAX];
 	struct listing listing = {.files = files, .directory = path};
@@ -75,7 +75,7 @@ store_files_list(struct number_list *files, const char *data, const char *below)
 }
 
 void
-store_files_list_all(struct number_list *files, const char *data)
+store_files_list_all(struct path_list *files, const char *data)
 {
 	for (size_t i = 0; i < STORE_FOLDER_COUNT; i++)
 		store_files_list(files, data, store_folder_names[i]);

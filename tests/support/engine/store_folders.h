@@ -30,7 +30,7 @@ void store_folders_identify(
 
 void store_folder_make(const char *path);
 
-struct number_list {
+struct path_list {
 	char paths[STORE_FILES_MAX][PATH_BYTES_MAX];
 	size_t count;
 };
@@ -40,11 +40,11 @@ struct number_list {
 extern const char *const store_folder_names[STORE_FOLDER_COUNT];
 
 /* Adds the files in the folder `below` of `data`; folders are among them. */
-void store_files_list(
-    struct number_list *files, const char *data, const char *below);
+void
+store_files_list(struct path_list *files, const char *data, const char *below);
 
 /* Adds those of all its folders. */
-void store_files_list_all(struct number_list *files, const char *data);
+void store_files_list_all(struct path_list *files, const char *data);
 
 /* The size of what lies there; 0 for a folder. */
 uint64_t store_file_size(const char *path);
