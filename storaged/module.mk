@@ -2,7 +2,8 @@ $(call library,storaged,engine.c recovery.c options/shard_config.c options/space
     adoption/adoption.c \
     checkpoint/checkpoint.c checkpoint/checkpoint_files.c \
     clock/leap_file.c clock/store_clock.c \
-    commit/applied.c commit/changes.c commit/clock_tick.c commit/entry.c commit/index_feed.c commit/write.c \
+    commit/applied.c commit/changes.c commit/clock_tick.c commit/crash_tracker.c \
+    commit/entry.c commit/index_feed.c commit/write.c \
     compaction/compaction.c compaction/leaks.c compaction/pick.c \
     compaction/reclaim.c compaction/rewrite.c compaction/shortage.c \
     bootstrap/bootstrap.c manifest/catalog.c manifest/damage_list.c manifest/edit.c \

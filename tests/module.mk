@@ -80,6 +80,16 @@ $(call test_program,component/test_catch_up,common/ipc common/worker \
 $(call mortal_worker,storaged,storaged/service)
 $(call mortal_worker,replicator,replicator/service)
 
+# Programs that die at certain keys: tests/support/nodes/fatal_keys.c.
+FATAL := $(BUILD)/tests/support/fatal
+FATAL_KEYS := $(BUILD)/tests/support/nodes/fatal_keys.o
+TEST_PROGRAMS += $(FATAL)/storaged $(FATAL)/kvctl
+$(FATAL)/storaged $(FATAL)/kvctl: LDFLAGS += -Wl,--wrap=apply_batch
+$(eval $(call link_rule,$(FATAL)/storaged,$(BUILD)/storaged/service/main.o\
+    $(FATAL_KEYS),storaged/service))
+$(eval $(call link_rule,$(FATAL)/kvctl,$(BUILD)/frontend/kvctl/main.o\
+    $(FATAL_KEYS),frontend/kvctl))
+
 # A frontend that routes nothing: tests/support/nodes/unrouted.py.
 UNROUTED := $(BUILD)/tests/support/unrouted/frontend
 TEST_PROGRAMS += $(UNROUTED)

@@ -8,7 +8,7 @@
  * line begins with its priority instead, "<6>level=info ...".
  *
  * error: a person must act; warn: handled but degraded; info: lifecycle;
- * debug: the rest. Users' keys and values never appear.
+ * debug: the rest. Users' values never appear, and keys only in crash_loop.
  *
  * Nobody waits for a stderr that does not block, as all processes of a node
  * have it (supervisor/log_relay.h): lines that do not fit are dropped, counted,

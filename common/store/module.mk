@@ -1,4 +1,4 @@
-$(call library,common/store,backup_status.c backup_target.c \
+$(call library,common/store,backup_status.c backup_target.c crash_record.c \
     backup_target_file.c store_files.c store_identity.c store_layout.c \
     store_lock.c store_mark.c,common/base\
     common/codec common/os,)

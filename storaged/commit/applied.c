@@ -17,6 +17,7 @@
 #include "common/shard/batch_sequences.h"
 #include "storaged/clock/store_clock.h"
 #include "storaged/commit/commit_state.h"
+#include "storaged/commit/crash_tracker.h"
 #include "storaged/options/shard_config.h"
 #include "storaged/scheduler/disk_space.h"
 #include "storaged/scheduler/scheduler.h"
@@ -321,6 +322,10 @@ commit_create(const struct shard_config *config, struct tree *tree,
 	commit->scheduler = scheduler;
 	commit->space = scheduler_space(scheduler);
 	commit->clock = clock;
+	if (config->options.tracks_crashes)
+		commit->crashes =
+		    crash_tracker_open(config->options.data_directory,
+			config->options.runtime_directory);
 	commit->store = (struct apply_store){
 	    .context = commit,
 	    .get = store_get,
@@ -359,6 +364,7 @@ commit_close(struct commit *commit)
 {
 	if (commit == NULL)
 		return;
+	crash_tracker_close(commit->crashes);
 	apply_close(commit->apply);
 	changes_deinit(&commit->changes);
 	index_feed_close(&commit->index_feed, commit->point.sequence);
@@ -409,8 +415,8 @@ commit_look_up(
 	return found;
 }
 
-enum status
-commit_apply(struct commit *commit, const struct batch *batch,
+static enum status
+apply_next(struct commit *commit, const struct batch *batch,
     struct apply_result *result, struct error *err)
 {
 	struct recovery_point *point = &commit->point;
@@ -459,6 +465,24 @@ commit_apply(struct commit *commit, const struct batch *batch,
 		scheduler_note_applied(commit->scheduler, batch->bytes.size);
 	metrics_add(METRIC_COMMANDS_APPLIED, 0, 0, batch->command_count);
 	return STATUS_OK;
+}
+
+enum status
+commit_apply(struct commit *commit, const struct batch *batch,
+    struct apply_result *result, struct error *err)
+{
+	struct batch_position position = {
+	    .sequence = commit->point.sequence + 1};
+	enum status status;
+
+	if (commit->config->options.replicated)
+		position.index = commit->point.applied_index + 1;
+	if (commit->crashes != NULL)
+		crash_tracker_begin(commit->crashes, batch, position);
+	status = apply_next(commit, batch, result, err);
+	if (commit->crashes != NULL)
+		crash_tracker_end(commit->crashes, status == STATUS_OK);
+	return status;
 }
 
 enum status
@@ -582,5 +606,7 @@ commit_begin(struct commit *commit, struct journal *journal,
 {
 	commit->journal = journal;
 	commit->usage = usage;
+	if (commit->crashes != NULL && !commit->config->options.replicated)
+		crash_tracker_on_recovered(commit->crashes);
 	return commit_publish(commit, err);
 }

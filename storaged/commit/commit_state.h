@@ -37,6 +37,7 @@ struct commit {
 	/* More than a single batch has failed: the engine must stop. */
 	bool has_failed;
 	struct index_feed index_feed;
+	struct crash_tracker *crashes; /* owned; NULL: not tracked */
 };
 
 /* The time for the next batch. */

@@ -220,6 +220,7 @@ data_folder_close(struct data_folder *folder)
 	if (folder == NULL)
 		return;
 	file_close(folder->lock);
+	number_list_deinit(&folder->skipped);
 	mem_free(folder);
 }
 

@@ -16,6 +16,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/base/number_list.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
 #include "common/journal/journal.h"
@@ -64,6 +65,8 @@ struct data_folder {
 	struct shard_files_options files;
 	struct journal_options journal;
 	const struct offline_log *log; /* set by the caller, or NULL */
+	/* The first sequences of the batches that replay.h skips; sorted. */
+	struct number_list skipped;
 };
 
 enum status data_folder_open(

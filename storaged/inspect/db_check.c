@@ -312,8 +312,12 @@ check_store(struct check *check)
 	    (check->read.features & (FEATURE_BUCKETS | FEATURE_SHARDS)) == 0)
 		return;
 	status = open_store(check, &store, &err);
-	if (status == STATUS_OK &&
-	    offline_store_check_log(store, &err) != STATUS_OK)
+	check->report->has_fatal_batch =
+	    status == STATUS_OK && offline_store_fatal_batch(store) != NULL;
+	if (check->report->has_fatal_batch)
+		find(check, true, "%s", offline_store_fatal_batch(store)->text);
+	else if (status == STATUS_OK &&
+	    offline_store_check_replay(store, &err) != STATUS_OK)
 		find_log_error(check, &err);
 	else if (status != STATUS_OK ||
 	    check_slots(check, store, &err) != STATUS_OK ||

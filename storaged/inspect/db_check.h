@@ -53,6 +53,7 @@ struct db_check_report {
 	size_t damage_count;
 	size_t note_count;
 	bool is_log_damaged; /* the replicated log, which no repair mends */
+	bool has_fatal_batch; /* see offline_store.h */
 	size_t table_count; /* that the manifest names */
 	size_t damaged_tables;
 	uint64_t table_bytes;

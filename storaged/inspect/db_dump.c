@@ -386,7 +386,7 @@ db_dump_run(struct data_folder *folder, const struct db_dump_options *options,
 	set_bounds(&dump);
 	status = options->raw ? dump_raw(&dump, err) : dump_live(&dump, err);
 	if (status == STATUS_OK &&
-	    offline_store_check_log(dump.store, err) != STATUS_OK)
+	    offline_store_check_replay(dump.store, err) != STATUS_OK)
 		status = error_wrap(err, "the dump lacks the newest writes");
 	offline_store_close(dump.store);
 	buffer_deinit(&dump.start);

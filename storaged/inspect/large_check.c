@@ -8,12 +8,12 @@
 #include "common/base/number_list.h"
 #include "common/codec/integer.h"
 #include "common/command/key_space.h"
+#include "common/command/key_text.h"
 #include "common/shard/slot_table.h"
 #include "common/types/chunked_string.h"
 #include "common/types/hash_fields.h"
 #include "common/types/packed.h"
 #include "storaged/inspect/deadline_check.h"
-#include "storaged/inspect/key_text.h"
 #include "storaged/inspect/offline_store.h"
 #include "storaged/inspect/offline_tree.h"
 

@@ -9,20 +9,20 @@
 
 #include "common/base/mem.h"
 #include "common/command/batch.h"
-#include "common/command/bundle.h"
 #include "common/command/system_keys.h"
-#include "common/journal/journal.h"
 #include "common/lsm/memtable/memtable_reader.h"
 #include "common/lsm/memtable/memtable_writer.h"
 #include "common/lsm/view/view.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/lsm/view/view_description.h"
 #include "common/os/bus_guard.h"
-#include "common/shard/batch_sequences.h"
+#include "common/os/progress.h"
 #include "common/shard/slot_table.h"
 #include "common/types/large.h"
 #include "storaged/apply/apply.h"
+#include "storaged/inspect/crash_probe.h"
 #include "storaged/inspect/data_folder.h"
+#include "storaged/inspect/replay.h"
 #include "storaged/manifest/catalog.h"
 #include "storaged/manifest/manifest.h"
 
@@ -41,9 +41,10 @@ struct offline_store {
 	size_t capacity_bytes; /* of the next memtable */
 	struct view *view;
 	uint64_t sequence;
-	struct bundle bundle; /* of the current log entry */
-	uint64_t skipped_batches; /* of the next entry: the tables have them */
-	struct error log_failure;
+	volatile uint64_t *probed_sequence; /* only in the probe's child */
+	struct crash_finding crash;
+	struct fatal_batch fatal;
+	struct error replay_failure;
 };
 
 static struct view_description
@@ -171,6 +172,7 @@ store_get(void *context, const struct apply_key *key, struct entry *out,
 	enum status status =
 	    view_get(store->view, &query, key->now_ms, out, &lookup, err);
 
+	progress_report();
 	*found = status == STATUS_OK && lookup == LOOKUP_FOUND;
 	return status;
 }
@@ -207,6 +209,7 @@ store_put(void *context, const struct entry *entry, uint64_t hash)
 {
 	struct offline_store *store = context;
 
+	progress_report();
 	memtable_writer_add(
 	    store->memtables[store->memtable_count - 1], entry, hash);
 }
@@ -221,78 +224,67 @@ store_delete_range(void *context, const struct range_tombstone *range)
 }
 
 static enum status
-on_record(void *context, uint64_t first_sequence, uint64_t count,
-    struct slice payload, struct error *err)
+stop_at_fatal_batch(struct offline_store *store,
+    const struct replay_batch *next, struct error *err)
 {
-	struct offline_store *store = context;
-	struct apply_result result;
-	struct batch batch;
+	char text[BATCH_TEXT_BYTES];
 
-	if (apply_decode_record(first_sequence, count, payload, store->sequence,
-		&batch, err) != STATUS_OK ||
-	    apply_batch(store->apply, &batch, first_sequence, &store->store,
-		&result, err) != STATUS_OK)
-		return err->code;
-	store->sequence += count;
-	return STATUS_OK;
+	store->fatal.sequence = next->position.sequence;
+	snprintf(store->fatal.text, sizeof(store->fatal.text),
+	    "the replay dies (%s) at %s", store->crash.cause,
+	    batch_text(next->batch, next->position, text));
+	error_set(&store->replay_failure, STATUS_CORRUPT,
+	    "the replay dies (%s) at batch %" PRIu64 "; see kvctl db salvage",
+	    store->crash.cause, store->fatal.sequence);
+	return error_copy(err, &store->replay_failure);
 }
 
 static enum status
-apply_log_batch(
-    struct offline_store *store, const struct batch *batch, struct error *err)
+on_batch(void *context, const struct replay_batch *next, struct error *err)
 {
+	struct offline_store *store = context;
+	uint64_t sequence = next->position.sequence;
 	struct apply_result result;
+	enum status status;
 
-	if (apply_batch(store->apply, batch, store->sequence + 1, &store->store,
-		&result, err) != STATUS_OK)
+	if (sequence == store->crash.sequence)
+		return stop_at_fatal_batch(store, next, err);
+	if (store->probed_sequence != NULL)
+		*store->probed_sequence = sequence;
+	status = apply_batch(
+	    store->apply, next->batch, sequence, &store->store, &result, err);
+	if (store->probed_sequence != NULL)
+		*store->probed_sequence = 0;
+	if (status == STATUS_OK)
+		store->sequence += next->sequence_count;
+	return status;
+}
+
+static enum status
+load_batches(struct offline_store *store, struct error *err)
+{
+	struct replay replay = {.folder = store->folder,
+	    .point = &store->catalog.recovery,
+	    .on_batch = on_batch,
+	    .context = store};
+
+	if (replay_run(&replay, err) == STATUS_OK || store->fatal.sequence != 0)
+		return STATUS_OK;
+	if (!replay.has_reached_log)
 		return err->code;
-	store->sequence += batch_sequences(batch, store->sequence + 1);
+	store->replay_failure = *err;
 	return STATUS_OK;
 }
 
-/* Assigns the same sequences as storaged/commit/entry.c. */
-static enum status
-on_log_entry(void *context, struct slice bytes, struct error *err)
-{
-	struct offline_store *store = context;
-	struct bundle *bundle = &store->bundle;
-	struct batch tick = {.kind = BATCH_TICK};
-
-	bundle->stamp_ms = 0;
-	bundle->batch_count = 0;
-	if (bytes.size > 0 && bundle_decode(bytes, bundle, err) != STATUS_OK)
-		return err->code;
-	for (uint64_t i = store->skipped_batches; i < bundle->batch_count; i++)
-		if (apply_log_batch(store, &bundle->batches[i], err) !=
-		    STATUS_OK)
-			return err->code;
-	store->skipped_batches = 0;
-	tick.stamp_ms = bundle->stamp_ms;
-	return apply_log_batch(store, &tick, err);
-}
-
+/* The parent meets any failure again in its own replay. */
 static void
-load_log(struct offline_store *store)
+load_batches_in_child(void *context, volatile uint64_t *sequence)
 {
-	const struct recovery_point *point = &store->catalog.recovery;
-	const struct offline_log *log = store->folder->log;
-	const struct offline_log_request request = {
-	    .applied_index = point->applied_index,
-	    .applied_term = point->applied_term,
-	    .on_entry = on_log_entry,
-	    .context = store,
-	};
-	struct error err;
+	struct offline_store *store = context;
+	struct error ignored;
 
-	store->skipped_batches = point->applied_batches;
-	/* A manifest that a repair has rebuilt: entries would apply twice. */
-	if (store->folder->files.replicated && point->sequence > 0 &&
-	    point->applied_index == 0 && point->applied_batches == 0)
-		error_set(&store->log_failure, STATUS_CORRUPT,
-		    "log: the manifest does not record which entries are in "
-		    "the tables");
-	else if (log->read(log->context, &request, &err) != STATUS_OK)
-		store->log_failure = err;
+	store->probed_sequence = sequence;
+	(void)load_batches(store, &ignored);
 }
 
 static enum status
@@ -314,7 +306,7 @@ static enum status
 load(struct offline_store *store, struct error *err)
 {
 	struct data_folder *folder = store->folder;
-	struct journal_recovery recovery;
+	struct crash_finding crash;
 	uint64_t number;
 	enum status status;
 	bool has_data;
@@ -329,12 +321,11 @@ load(struct offline_store *store, struct error *err)
 	if (status != STATUS_OK)
 		return status;
 	if (load_tables(store, err) != STATUS_OK ||
-	    journal_read(&folder->journal, store->sequence, on_record, store,
-		&recovery, err) != STATUS_OK)
+	    crash_probe_run(load_batches_in_child, store, &crash, err) !=
+		STATUS_OK)
 		return err->code;
-	if (folder->log != NULL)
-		load_log(store);
-	return STATUS_OK;
+	store->crash = crash;
+	return load_batches(store, err);
 }
 
 enum status
@@ -351,6 +342,7 @@ offline_store_open(struct data_folder *folder, const struct catalog *tables,
 	    .get = store_get,
 	    .find_from = store_find_from,
 	    .reserve = store_reserve,
+	    .report_progress = progress_report,
 	    .put = store_put,
 	    .delete_range = store_delete_range,
 	};
@@ -375,18 +367,40 @@ offline_store_close(struct offline_store *store)
 	for (size_t i = 0; i < store->memtable_count; i++)
 		memtable_writer_close(store->memtables[i]);
 	mem_free(store->memtables);
-	bundle_deinit(&store->bundle);
 	apply_close(store->apply);
 	catalog_deinit(&store->catalog);
 	mem_free(store);
 }
 
-enum status
-offline_store_check_log(const struct offline_store *store, struct error *err)
+const struct fatal_batch *
+offline_store_fatal_batch(const struct offline_store *store)
 {
-	return store->log_failure.code == STATUS_OK
+	return store->fatal.sequence != 0 ? &store->fatal : NULL;
+}
+
+enum status
+offline_store_check_replay(const struct offline_store *store, struct error *err)
+{
+	return store->replay_failure.code == STATUS_OK
 	    ? STATUS_OK
-	    : error_copy(err, &store->log_failure);
+	    : error_copy(err, &store->replay_failure);
+}
+
+enum status
+offline_store_probe(
+    struct data_folder *folder, struct fatal_batch *out, struct error *err)
+{
+	struct offline_store *store;
+	enum status status = offline_store_open(folder, NULL, &store, err);
+
+	*out = (struct fatal_batch){0};
+	if (store == NULL)
+		return status;
+	*out = store->fatal;
+	if (out->sequence == 0)
+		status = offline_store_check_replay(store, err);
+	offline_store_close(store);
+	return status;
 }
 
 const struct catalog *

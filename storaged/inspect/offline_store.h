@@ -7,6 +7,9 @@
  * after the recovery point are applied in the same way. The first 24 MiB of
  * memtables are in /dev/shm, and the rest in $TMPDIR.
  *
+ * A child process replays first (crash_probe.h). If it finds a fatal batch, the
+ * store has the state before that batch.
+ *
  * Failure    STATUS_CORRUPT, naming file and offset, where a server would not
  *            start; db_check gives details. STATUS_NO_SPACE: the memtables do
  *            not fit.
@@ -22,6 +25,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
+#include "common/command/batch_text.h"
 #include "common/command/key_space.h"
 #include "common/types/large.h"
 #include "common/types/packed.h"
@@ -41,9 +45,22 @@ offline_store_open(struct data_folder *folder, const struct catalog *tables,
 /* NULL is allowed. */
 void offline_store_close(struct offline_store *store);
 
-/* Fails if the store lacks entries because the replicated log is damaged. */
-enum status offline_store_check_log(
+struct fatal_batch {
+	uint64_t sequence; /* 0: there is none */
+	char text[BATCH_TEXT_BYTES + 80];
+};
+
+/* Returns the batch before which the replay has stopped; or NULL. */
+const struct fatal_batch *
+offline_store_fatal_batch(const struct offline_store *store);
+
+/* Fails if the replay has stopped at a fatal batch, or at a damaged log. */
+enum status offline_store_check_replay(
     const struct offline_store *store, struct error *err) MUST_CHECK;
+
+/* Finds the first fatal batch. Fails if there is damage before it. */
+enum status offline_store_probe(struct data_folder *folder,
+    struct fatal_batch *out, struct error *err) MUST_CHECK;
 
 /* All of these are borrowed until the close. */
 const struct catalog *offline_store_catalog(const struct offline_store *store);

@@ -130,7 +130,9 @@ read_move(struct repair *repair, struct stored_move *out, struct error *err)
 	if (offline_store_open(repair->folder, NULL, &store, err) != STATUS_OK)
 		return err->code;
 	out->clock_ms = offline_store_clock_ms(store);
-	status = offline_store_scan(store, &scan, err);
+	status = offline_store_check_replay(store, err);
+	if (status == STATUS_OK)
+		status = offline_store_scan(store, &scan, err);
 	offline_store_close(store);
 	return status;
 }

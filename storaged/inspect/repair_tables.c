@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/mem.h"
+#include "common/command/key_text.h"
 #include "common/lsm/record/iterator.h"
 #include "common/lsm/record/merge.h"
 #include "common/lsm/record/range_set.h"
@@ -14,7 +15,6 @@
 #include "common/store/store_files.h"
 #include "common/store/store_layout.h"
 #include "storaged/compaction/rewrite.h"
-#include "storaged/inspect/key_text.h"
 #include "storaged/inspect/repair_state.h"
 
 /* Numbers below which others may have been used, of which nothing is known. */

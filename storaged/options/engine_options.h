@@ -54,6 +54,7 @@ struct engine_options {
 	/* The configured list of size_limit.h; NULL: sizes are not tracked. */
 	const char *size_limits;
 	unsigned database_count; /* whose sizes are tracked */
+	bool tracks_crashes; /* see commit/crash_tracker.h */
 	bool without_threads; /* flush and compact inside engine_tick() */
 	/*
 	 * The store applies a log that others keep and replicate: it has no

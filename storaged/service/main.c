@@ -99,6 +99,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 		: 0,
 	    .size_limits = settings_string(settings, "size_limits"),
 	    .database_count = (unsigned)settings_u64(settings, "databases"),
+	    .tracks_crashes = true,
 	    .replicated = settings_has(settings, "replicated"),
 	};
 

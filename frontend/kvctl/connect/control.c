@@ -15,6 +15,7 @@
 #include "frontend/kvctl/cli/kvctl.h"
 
 #define DATA_DIR_DEFAULT "data"
+#define DATA_DIR_SYSTEM "/var/lib/kvstore"
 #define RUNTIME_DIR_SYSTEM "/run/kvstore"
 #define SOCKET_NAME "control.sock"
 #define CONNECT_MS 5000
@@ -66,6 +67,15 @@ control_find_runtime(
 	}
 	buffer_deinit(&note);
 	return status;
+}
+
+const char *
+control_data_directory(const struct kvctl *kvctl, const char *runtime)
+{
+	if (kvctl->data_dir != NULL)
+		return kvctl->data_dir;
+	return strcmp(runtime, RUNTIME_DIR_SYSTEM) == 0 ? DATA_DIR_SYSTEM
+							: DATA_DIR_DEFAULT;
 }
 
 enum status

@@ -23,6 +23,10 @@ struct kvctl;
 enum status control_find_runtime(const struct kvctl *kvctl,
     char path[PATH_BYTES_MAX], struct error *err) MUST_CHECK;
 
+/* Returns --data-dir, or the default that goes with that runtime directory. */
+const char *
+control_data_directory(const struct kvctl *kvctl, const char *runtime);
+
 /*
  * Sends one line and takes the answer, a JSON object, which the caller
  * releases. UNAVAILABLE when no node runs there; UNKNOWN when the request went

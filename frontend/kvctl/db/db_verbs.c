@@ -18,6 +18,7 @@
 #include "storaged/inspect/data_folder.h"
 #include "storaged/inspect/db_check.h"
 #include "storaged/inspect/db_repair.h"
+#include "storaged/inspect/offline_store.h"
 
 #define PROGRESS_MS 200
 
@@ -25,6 +26,9 @@
 	"the replicated log cannot be repaired: remove this node from its "  \
 	"cluster, and add it again with an empty data directory. Keep this " \
 	"directory until the node has caught up"
+
+#define SALVAGE_ADVICE \
+	"a batch of writes cannot be applied: run kvctl db salvage %s\n"
 
 /* What the callbacks of a verb share. */
 struct output {
@@ -81,6 +85,8 @@ print_report(const char *path, const struct db_check_report *report)
 	    report->last_sequence);
 	if (report->is_log_damaged)
 		puts(LOG_ADVICE);
+	else if (report->has_fatal_batch)
+		printf(SALVAGE_ADVICE, path);
 	else if (report->damage_count > 0)
 		printf("run kvctl db repair %s to see what can be recovered\n",
 		    path);
@@ -177,9 +183,29 @@ on_remaining_damage(void *context, bool is_damage, const char *text)
 struct remaining {
 	size_t damage_count;
 	bool is_in_log;
+	bool has_fatal_batch;
 };
 
-/* Checks the repaired directory; if nothing was changed, its log alone. */
+/* The repair has already reported the damage that keeps a store closed. */
+static enum status
+find_fatal_batch(struct data_folder *folder, struct output *output,
+    struct remaining *out, struct error *err)
+{
+	struct fatal_batch fatal;
+	struct error found;
+
+	if (offline_store_probe(folder, &fatal, &found) != STATUS_OK)
+		return data_folder_is_obstacle(&found, err) ? err->code
+							    : STATUS_OK;
+	if (fatal.sequence != 0) {
+		on_remaining_damage(output, true, fatal.text);
+		*out = (struct remaining){
+		    .damage_count = 1, .has_fatal_batch = true};
+	}
+	return STATUS_OK;
+}
+
+/* Checks the repaired directory; if nothing was changed, only its replay. */
 static enum status
 find_remaining(const char *directory, bool was_changed, struct output *output,
     struct remaining *out, struct error *err)
@@ -196,13 +222,16 @@ find_remaining(const char *directory, bool was_changed, struct output *output,
 	cluster_log_attach(&log, folder);
 	if (was_changed) {
 		status = db_check_run(folder, &options, &report, err);
-		*out = (struct remaining){
-		    report.damage_count, report.is_log_damaged};
+		*out = (struct remaining){report.damage_count,
+		    report.is_log_damaged, report.has_fatal_batch};
 	} else {
 		status = cluster_log_verify(folder->path, err);
-		if (status != STATUS_OK && status != STATUS_VERSION) {
+		if (status == STATUS_OK) {
+			status = find_fatal_batch(folder, output, out, err);
+		} else if (status != STATUS_VERSION) {
 			on_remaining_damage(output, true, err->text);
-			*out = (struct remaining){1, true};
+			*out = (struct remaining){
+			    .damage_count = 1, .is_in_log = true};
 			status = STATUS_OK;
 		}
 	}
@@ -218,6 +247,8 @@ print_repair(const struct kvctl *kvctl, const struct db_repair_report *report,
 
 	if (remaining->is_in_log)
 		printf("%s: " LOG_ADVICE "\n", directory);
+	else if (remaining->has_fatal_batch)
+		printf(SALVAGE_ADVICE, directory);
 	else if (remaining->damage_count > 0)
 		printf("%s: damage remains after the repair\n", directory);
 	else if (report->damage_count == 0)

@@ -24,6 +24,7 @@
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/node/crash_report.h"
 #include "frontend/kvctl/shard/local_shard.h"
 
 #define TEXT_BYTES_MAX 400
@@ -393,10 +394,13 @@ kvctl_doctor(const struct kvctl *kvctl)
 	    .notes = json_array(),
 	    .processes = json_array()};
 	enum exit_code code = EXIT_DONE;
+	struct crash_record crash;
 	struct error err;
 	json_t *answer;
 
 	look_at_kernel(&doctor);
+	if (crash_report_find(kvctl, &crash))
+		json_array_append_new(doctor.faults, json_string(crash.report));
 	if (control_ask(kvctl, "status", &answer, &err) == STATUS_OK) {
 		backup_tracking_check_directories(
 		    field_text(answer, "data_dir"));

@@ -17,6 +17,7 @@
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/connect/sink.h"
 #include "frontend/kvctl/cli/time_text.h"
+#include "frontend/kvctl/node/crash_report.h"
 #include "frontend/kvctl/node/index_verbs.h"
 #include "frontend/kvctl/node/limit_verbs.h"
 
@@ -306,6 +307,8 @@ print_status(const json_t *answer, const char *writes_text)
 	    seconds_of(answer, "uptime_ms"), field_text(answer, "version"));
 	if (writes_text[0] != '\0')
 		printf("writes     %s\n", writes_text);
+	if (field_text(answer, "crash_loop")[0] != '\0')
+		printf("CRASH LOOP %s\n", field_text(answer, "crash_loop"));
 	json_array_foreach(json_object_get(answer, "warnings"), i, warning)
 	    printf("WARNING    %s\n", json_string_value(warning));
 	print_list(answer, "pending_restart",
@@ -333,11 +336,19 @@ kvctl_status(const struct kvctl *kvctl)
 {
 	json_t *answer;
 	enum exit_code code = ask(kvctl, "status", &answer);
+	struct crash_record crash;
+	bool is_looping = crash_report_find(kvctl, &crash);
 	size_t which;
 
 	if (code != EXIT_DONE)
-		return code;
+		return is_looping ? kvctl_say(code, "%s", crash.report) : code;
 	which = look_closer(kvctl, answer);
+	if (is_looping)
+		json_object_set_new(
+		    answer, "crash_loop", json_string(crash.report));
+	/* A member's storaged is ready until the log reaches the batch. */
+	if (is_looping && field_is(answer, "state", "ready"))
+		json_object_set_new(answer, "state", json_string("degraded"));
 	if (!field_is(answer, "state", "ready"))
 		code = EXIT_REFUSED;
 	if (kvctl->is_json) {

@@ -213,7 +213,8 @@ class Node:
     (through inside() we do too).
 
     The test fails if a worker exits that it has sent no signal. A test that
-    ends a worker by other means adds the worker's name to `expected_exits`.
+    ends a worker by other means adds the worker's name to `expected_exits`,
+    or to `crashing_workers` if its program is built to crash.
     """
 
     programs = PROGRAMS
@@ -242,6 +243,7 @@ class Node:
         self.process = None
         self.test = test
         self.expected_exits = set()
+        self.crashing_workers = set()
         all_nodes.add(self)
         test.addCleanup(self.check_exits)
         test.addCleanup(self.keep_log)
@@ -357,7 +359,7 @@ class Node:
         """Checks the log of its last run."""
         # A test may have removed the log, or dropped its privileges.
         with contextlib.suppress(OSError):
-            check_exits(self.log(), self.expected_exits)
+            check_exits(self.log(), self.expected_exits, self.crashing_workers)
 
     def runtime_path(self, name: str) -> str:
         """The path by which we see a file of its runtime directory."""

@@ -51,12 +51,13 @@ def is_intended(found: re.Match) -> bool:
     return code in REFUSALS and found["was_ready"] == "no"
 
 
-def check_exits(log: str, expected: Collection[str] = ()) -> None:
+def check_exits(log: str, expected: Collection[str] = (),
+                crashing: Collection[str] = ()) -> None:
     """Raises AssertionError if the log has an exit that the test did not cause.
     `expected` names the workers that the test ends by other means than a
-    signal. Even those must not abort."""
+    signal. Even those must not abort, unless they are in `crashing`."""
     lines = [found[0] for found in EXIT.finditer(log)
-             if not is_intended(found) and (
+             if found["worker"] not in crashing and not is_intended(found) and (
                  found["worker"] not in expected or
                  found["signal"] not in (None, str(int(signal.SIGKILL))))]
     causes = re.findall(r"event=check_failed .*", log)

@@ -1,4 +1,4 @@
-#include "storaged/inspect/key_text.h"
+#include "common/command/key_text.h"
 
 #include <stdio.h>
 #include <string.h>

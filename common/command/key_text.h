@@ -1,8 +1,8 @@
 /*
  * key_text - a key in a message: in quotes, and cut where it is long.
  */
-#ifndef STORAGED_INSPECT_KEY_TEXT_H
-#define STORAGED_INSPECT_KEY_TEXT_H
+#ifndef COMMON_COMMAND_KEY_TEXT_H
+#define COMMON_COMMAND_KEY_TEXT_H
 
 #include "common/base/slice.h"
 
