@@ -45,7 +45,7 @@ REFUSALS = [(re.compile(pattern), names.split()) for pattern, names in (
      "batch rewrite"),
     ("exceeds a limit",
      "key element group_name value batch bitop reply rewrite"),
-    ("at most|size limit", "index library"),
+    ("at most|size limit|must have 1 to", "index library"),
 )]
 
 

@@ -34,7 +34,7 @@ TEXTS = {
         """,
     "bitmap": """
         +SETBIT key bit 0|1; +SET key value; BITOP NOT key key
-        +BITFIELD key [ SET|INCRBY u8|i64 bit 77 ]; BITCOUNT key
+        +BITFIELD key [ SET|INCRBY u8|i53 bit 77 ]; BITCOUNT key
         BITOP AND|OR|XOR key key key |key,key,key; BITOP DIFF|ONE key key key
         BITOP OR key [ many_keys ]; GETBIT key bit; BITPOS key 1
         """,
