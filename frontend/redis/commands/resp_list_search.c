@@ -161,7 +161,7 @@ search_on(struct resp_call *call, struct slice wanted, int64_t count)
 
 /* Appends what was found, if that is still of use. */
 static void
-add_hints(const struct resp_call *call, struct buffer *list)
+add_hints(const struct resp_call *call, size_t bytes_max, struct buffer *list)
 {
 	struct resp_list_search *search = call->task->list_search;
 	struct buffer hints = {0};
@@ -170,7 +170,11 @@ add_hints(const struct resp_call *call, struct buffer *list)
 		return;
 	search->hints.ranks = buffer_slice(search->ranks);
 	list_hints_append(&hints, &search->hints);
-	ordered_add(list, VALUE_LIST, buffer_slice(&hints), SLICE_EMPTY);
+	/* A large element leaves no room for hints; storaged then searches. */
+	if (buffer_size(list) + VARINT_BYTES_MAX + buffer_size(&hints) <=
+	    bytes_max)
+		ordered_add(
+		    list, VALUE_LIST, buffer_slice(&hints), SLICE_EMPTY);
 	buffer_deinit(&hints);
 }
 
@@ -190,7 +194,10 @@ resp_queue_search(struct resp_call *call, const struct ordered_change *change,
 	ordered_begin(&list, change);
 	for (uint32_t i = first; i < call->count; i++)
 		ordered_add(&list, VALUE_LIST, call->arguments[i], SLICE_EMPTY);
-	add_hints(call, &list);
+	add_hints(call,
+	    change->op == ORDERED_INSERT ? ELEMENT_BYTES_MAX
+					 : ELEMENTS_BYTES_MAX,
+	    &list);
 	answer = resp_queue_elements(call, &list);
 	if (answer == ANSWER_QUEUED)
 		tcp_task_deinit(call->task);
