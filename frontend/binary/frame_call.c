@@ -8,6 +8,7 @@
 #include "common/base/mem_release.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
+#include "common/command/limits.h"
 #include "common/command/system_keys.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/quota/usage_page.h"
@@ -186,6 +187,7 @@ run_info(struct frame_call *call)
 	add_number(&list, "key_bytes_max", server->key_bytes_max);
 	add_number(&list, "value_bytes_max", server->value_bytes_max);
 	add_number(&list, "payload_bytes_max", server->payload_bytes_max);
+	add_number(&list, "deadline_ms_max", TIME_MS_MAX);
 	add_number(&list, "uptime_ms", server->uptime_ms);
 	add_evicting_databases(&list, call->usage);
 	add_size_limits(&list, call->usage);

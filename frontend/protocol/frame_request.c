@@ -8,6 +8,7 @@
 #include "common/codec/append.h"
 #include "common/codec/integer.h"
 #include "common/command/key_space.h"
+#include "common/command/limits.h"
 #include "frontend/protocol/frame_format.h"
 
 #define WRITE_FLAGS (FRAME_IF_ABSENT | FRAME_IF_PRESENT | FRAME_IF_SEQUENCE)
@@ -265,11 +266,11 @@ static enum frame_status
 check_ttl(const struct frame_request *request, struct error *err)
 {
 	bool is_deadline = request->flags & FRAME_TTL_IS_DEADLINE;
+	uint64_t limit_ms = is_deadline ? TIME_MS_MAX : FRAME_TTL_MS_MAX;
 
-	if (request->ttl_ms > FRAME_TTL_MS_MAX)
+	if (request->ttl_ms > limit_ms)
 		return refuse(FRAME_STATUS_INVALID, err,
-		    "the ttl is over %" PRIu64 " ms",
-		    (uint64_t)FRAME_TTL_MS_MAX);
+		    "the ttl is over %" PRIu64 " ms", limit_ms);
 	if (request->opcode == FRAME_OPCODE_EXPIRE) {
 		if (request->ttl_ms == 0 && !is_deadline)
 			return refuse(FRAME_STATUS_INVALID, err,

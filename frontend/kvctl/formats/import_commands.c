@@ -149,7 +149,8 @@ take_time(const struct import_commands *commands, struct slice text,
     enum unit unit, struct frame_request *out, struct error *err)
 {
 	bool is_absolute_time = unit == UNIT_AT_S || unit == UNIT_AT_MS;
-	int64_t limit = (int64_t)FRAME_TTL_MS_MAX;
+	int64_t limit =
+	    (int64_t)(is_absolute_time ? TIME_MS_MAX : FRAME_TTL_MS_MAX);
 	int64_t time;
 
 	if (!decimal_parse(text, &time) ||
@@ -157,7 +158,10 @@ take_time(const struct import_commands *commands, struct slice text,
 		return error_set(err, STATUS_INVALID,
 		    "the time must be an integer%s",
 		    out->opcode == FRAME_OPCODE_PUT ? " of at least 1" : "");
-	time = time < -limit ? -limit : time > limit ? limit : time;
+	if (time < -(int64_t)FRAME_TTL_MS_MAX)
+		time = -(int64_t)FRAME_TTL_MS_MAX;
+	else if (time > limit)
+		time = limit;
 	if (unit == UNIT_S || unit == UNIT_AT_S)
 		time = time > limit / MS_PER_S ? limit : time * MS_PER_S;
 	if (!is_absolute_time)

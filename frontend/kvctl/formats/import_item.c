@@ -64,8 +64,7 @@ import_set_deadline(struct frame_request *request, uint64_t deadline_ms)
 	if (deadline_ms == 0)
 		return;
 	request->flags |= FRAME_TTL_IS_DEADLINE;
-	request->ttl_ms =
-	    deadline_ms < FRAME_TTL_MS_MAX ? deadline_ms : FRAME_TTL_MS_MAX;
+	request->ttl_ms = deadline_ms < TIME_MS_MAX ? deadline_ms : TIME_MS_MAX;
 }
 
 /* Takes an integer; tools with floating-point columns write it as 3.0. */
