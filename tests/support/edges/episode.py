@@ -91,7 +91,7 @@ class Episode:
         context, commands = request
         self.history.append("%s %s" % (context, abridged(commands)))
         replies = request.send(self.client)
-        self.history.append("    -> " + abridged(replies))
+        self.history[-1] += "\n    -> " + abridged(replies)
         # A transaction that writes nothing may have a refusal in its reply.
         error = replies if isinstance(replies, RespError) else next(
             filter(limits_named_by, replies), None)
@@ -112,7 +112,8 @@ class Episode:
                     self.check_request(request)
                 self.compare_contents("at the end")
         except (AssertionError, OSError, RespError) as error:
-            raise AssertionError("\n".join(
-                [str(error), *self.history])) from error
+            raise AssertionError("\n".join([
+                str(error), *self.history[-1:], "", "Earlier requests:",
+                *self.history[:-1]])) from error
         finally:
             self.client.close()

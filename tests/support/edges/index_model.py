@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from support.clients.resp_client import RespClient, RespError
 from support.edges.arguments import INDEXED_FIELDS
-from support.edges.contents import DOCUMENT_TYPE
+from support.edges.contents import DOCUMENT_TYPE, assert_equal
 from support.edges.requests import abridged, size_of
 from support.edges.thresholds import MIB
 
@@ -75,7 +75,7 @@ class Indexes:
         """`contents` has all keys. Changes the client's database."""
         for database, indexes in self.definitions.items():
             client.call("SELECT", database)
-            assert set(client.call("FT._LIST")) == set(indexes)
+            assert_equal("indexes", set(client.call("FT._LIST")), set(indexes))
             for kind in SCHEMAS.keys() & indexes.keys():
                 stored = {key: entry[1] for (number, key), entry in
                           contents.items()

@@ -19,7 +19,7 @@ from support.edges.thresholds import DOCUMENT_DEPTH_MAX, KIB, MIB, STATED
 
 # The sizes of requests and replies include the framing of each string.
 FRAMING_BYTES = 16
-SCORE_BYTES, STREAM_ID_BYTES = 8, 16
+SCORE_BYTES, STREAM_ID_BYTES, LENGTH_BYTES = 8, 16, 4
 # "A script must fit such a value, and its copies, into its own budget."
 SCRIPT_COPIES = 2
 # These work "on collections of any size".
@@ -33,7 +33,7 @@ REFUSALS = [(re.compile(pattern), names.split()) for pattern, names in (
     ("SWAPDB", "unsupported"),
     ("a key must have|keys outside database 0", "key"),
     ("an element (may have|has over)", "element"),
-    ("exceeds maximum allowed size|a string has at most", "value"),
+    ("maximum allowed size|a string has at most|document exceeds", "value"),
     ("name of a consumer group", "group_name"),
     ("BITOP reads", "bitop"),
     ("flush at most|range deletions", "flushes"),
@@ -65,7 +65,9 @@ def data_of(command: list) -> list[bytes]:
 def element_sizes(command: list) -> list[int]:
     name, sizes = command[0], list(map(len, data_of(command)))
     if name == "XADD":
-        return [STREAM_ID_BYTES + sum(sizes)]
+        return [STREAM_ID_BYTES + sum(sizes) + LENGTH_BYTES * len(sizes)]
+    if name == "LINSERT":
+        return [sum(sizes)]
     if re.match("HM?SET", name):
         return list(map(sum, zip(sizes[::2], sizes[1::2])))
     if name.startswith("HINCRBY"):
@@ -150,8 +152,7 @@ class Demand:
 
     def protocol(self) -> bool:
         return any(len(command) > STATED["BATCH_COMMANDS_MAX"] or
-                   max(map(size_of, command)) > 64 * MIB or
-                   size_of(command, FRAMING_BYTES) > 65 * MIB
+                   size_of(command, FRAMING_BYTES) > STATED["BATCH_BYTES_MAX"]
                    for command in self.request.wire_commands())
 
     def unsupported(self) -> bool:

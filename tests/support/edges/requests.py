@@ -37,7 +37,7 @@ def size_of(value: Any, overhead: int = 0) -> int:
 def abridged(value: Any) -> str:
     if isinstance(value, (bytes, str)):
         if len(value) > 40:
-            return "<%d: %r..%r>" % (len(value), value[:16], value[-4:])
+            return "<%d: %r..%r>" % (len(value), value[:4], value[-2:])
         return value if isinstance(value, str) else repr(value)[1:]
     if isinstance(value, (list, tuple, set, dict)):
         items = list(value.items() if isinstance(value, dict) else value)
