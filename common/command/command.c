@@ -10,6 +10,7 @@
 #include "common/command/bit_field.h"
 #include "common/command/limits.h"
 #include "common/command/system_keys.h"
+#include "common/types/element_limit.h"
 #include "common/types/elements.h"
 #include "common/types/field_change.h"
 #include "common/types/ordered_change.h"
@@ -304,6 +305,11 @@ command_system_features(const struct command *command)
 		return slots_features(command);
 	return FEATURE_SPACES;
 }
+
+_Static_assert(
+    ELEMENTS_APPLY_V4 >> ELEMENTS_RULES_BITS << NUMBERED_FEATURE_COUNT ==
+	(FEATURE_APPLY_V2 | FEATURE_APPLY_V3 | FEATURE_APPLY_V4),
+    "the bits of elements_rules() are those of features.def");
 
 _Static_assert(ELEMENTS_RULES_MAX == 3 &&
 	ELEMENTS_GROUPS >> ELEMENTS_RULES_BITS ==

@@ -9,6 +9,7 @@
 #include "common/codec/decimal.h"
 #include "common/codec/extended.h"
 #include "common/codec/integer.h"
+#include "common/types/element_limit.h"
 #include "common/types/field_change.h"
 #include "common/types/members.h"
 #include "common/types/ordered_change.h"
@@ -242,7 +243,7 @@ elements_fit(struct slice mutation)
 	if (value_type_is_ordered(elements_list_type(mutation)))
 		return ordered_fits(mutation);
 	named = elements_named(mutation);
-	return mutation.size <= ELEMENT_BYTES_MAX &&
+	return element_limit_admits_mutation(mutation) &&
 	    packed_next(&named, &element) && named.elements.size == 0;
 }
 
@@ -323,6 +324,9 @@ features_of(struct slice mutation)
 unsigned
 elements_rules(struct slice mutation)
 {
+	if (UNLIKELY(mutation.size > ELEMENT_BYTES_MAX))
+		return ORDERED_RULES | features_of(mutation) |
+		    ELEMENTS_APPLY_V4;
 	return elements_list_type(mutation) <= VALUE_SET &&
 		elements_mutation_op(mutation) <= ELEMENTS_COLLECT &&
 		mutation.size <= OLDER_ELEMENT_BYTES_MAX

@@ -1,5 +1,5 @@
 $(call library,common/types,\
-    bucket_cuts.c chunked_string.c elements_collect.c \
+    bucket_cuts.c chunked_string.c element_limit.c elements_collect.c \
     elements.c field_change.c hash.c hash_fields.c \
     hyperloglog.c large.c list.c list_hints.c members.c \
     ordered_change.c packed.c set.c sorted_set.c stream.c tree.c tree_drop.c \

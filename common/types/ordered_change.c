@@ -1,6 +1,7 @@
 #include "common/types/ordered_change.h"
 
 #include "common/codec/append.h"
+#include "common/types/element_limit.h"
 #include "common/types/elements.h"
 #include "common/types/type_encoding.h"
 
@@ -86,7 +87,7 @@ ordered_fits(struct slice mutation)
 	struct ordered_change change;
 	struct element element;
 
-	return mutation.size <= ELEMENT_BYTES_MAX &&
+	return element_limit_admits_mutation(mutation) &&
 	    ordered_open(mutation, &change) &&
 	    element_take(&change.elements, change.type, &element) &&
 	    change.elements.size <=

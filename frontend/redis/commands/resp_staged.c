@@ -5,8 +5,8 @@
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
 #include "common/command/limits.h"
+#include "common/types/element_limit.h"
 #include "common/types/elements.h"
-#include "common/types/ordered_change.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/core/store/tcp_store.h"
@@ -34,11 +34,10 @@ resp_staged_is_large(uint64_t count, uint64_t bytes)
 bool
 resp_are_elements_small(struct packed value)
 {
-	size_t bytes_max = ELEMENT_BYTES_MAX - ORDERED_HEAD_BYTES_MAX;
 	struct element element;
 
 	while (packed_next(&value, &element))
-		if (element_size(value.type, &element) > bytes_max)
+		if (!element_limit_admits(value.type, &element))
 			return false;
 	return true;
 }

@@ -5,6 +5,7 @@
 #include "common/codec/append.h"
 #include "common/codec/integer.h"
 #include "common/codec/real.h"
+#include "common/types/element_limit.h"
 #include "common/types/elements.h"
 #include "common/types/hash_fields.h"
 #include "common/types/ordered_change.h"
@@ -324,7 +325,6 @@ next_element(struct rdb_value *value, struct rdb *rdb)
 {
 	enum rdb_found found = RDB_ITEM;
 	uint64_t end_ms = 0;
-	size_t size;
 
 	do {
 		if (value->form->layout == AS_A_STREAM)
@@ -337,9 +337,8 @@ next_element(struct rdb_value *value, struct rdb *rdb)
 	} while (end_ms > 0 && end_ms <= value->now_ms);
 	if (encoding_of(value) == VALUE_TIMED_HASH)
 		prefix_deadline(value, end_ms);
-	size = element_size(value->type, &value->element);
-	if (size + ORDERED_HEAD_BYTES_MAX > ELEMENT_BYTES_MAX)
-		rdb->large_bytes = size;
+	if (!element_limit_admits(encoding_of(value), &value->element))
+		rdb->large_bytes = element_size(value->type, &value->element);
 	return RDB_ITEM;
 }
 

@@ -158,8 +158,7 @@ expect_size(size_t size, bool is_double, const char *result)
 static void
 values_past_their_limit_are_refused(void)
 {
-	/* Beside the member: what is done, and its size in four. */
-	size_t most = ELEMENT_BYTES_MAX - 5;
+	size_t most = ELEMENT_BYTES_MAX;
 	size_t half = (ELEMENTS_BYTES_MAX - 1) / 2 - 3;
 
 	expect_size(most, false, NULL);

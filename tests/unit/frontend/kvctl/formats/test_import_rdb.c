@@ -177,7 +177,7 @@ an_element_that_is_too_large_leaves_nothing_of_its_value(void)
 	struct error err;
 
 	begin_file(&file);
-	add_list(&file, ELEMENTS - 10, ELEMENT_BYTES_MAX);
+	add_list(&file, ELEMENTS - 10, ELEMENT_BYTES_MAX + 1);
 	add_string(&file, "a", "1");
 	end_file(&file);
 	rest = buffer_slice(&file);
