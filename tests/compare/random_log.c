@@ -31,6 +31,8 @@
 #define TYPES 6u
 #define CAPACITIES 4u
 #define KEYS (TYPES * 2 * CAPACITIES)
+#define LONG_FIELDS 2500u
+#define LONG_FIELDS_PER_PUT 500u
 #define OTHER_DATABASE 3u
 /* The ballast is one string for each power of two up to 1 MiB. */
 #define BALLAST_BITS 20u
@@ -65,6 +67,7 @@ static struct {
 	uint64_t grown[TYPES]; /* from inline or absent to large */
 	uint64_t shrunk[TYPES]; /* from large to inline */
 	uint64_t levels[TYPES][LEVELS]; /* batches that end with such a root */
+	uint64_t sparse; /* batches that end with a sparse hash */
 } seen;
 
 /* Observing the store */
@@ -135,6 +138,7 @@ observe_key(struct random_key *key)
 	seen.grown[key->type] += key->is_large && !was_large;
 	seen.shrunk[key->type] += found && was_large && !key->is_large;
 	seen.levels[key->type][MIN(large.level, LEVELS - 1)] += key->is_large;
+	seen.sparse += large.sparse_buckets > 0;
 	if (key->count <= 1 || key->count > key->capacity / 2 ||
 	    random_one_in(key->capacity))
 		key->is_growing = key->count <= key->capacity / 4;
@@ -157,6 +161,7 @@ count_results(struct slice bytes)
 static void
 print_seen(void)
 {
+	printf("hash-sparse %" PRIu64 "\n", seen.sparse);
 	for (unsigned result = 0; result < RESULTS; result++)
 		printf("result-%u %" PRIu64 "\n", result, seen.results[result]);
 	for (unsigned type = 0; type < TYPES; type++) {
@@ -545,6 +550,35 @@ send_alone(struct command command)
 }
 
 static void
+put_long_fields(const struct random_key *key)
+{
+	for (uint32_t first = 0; first < LONG_FIELDS;
+	     first += LONG_FIELDS_PER_PUT) {
+		struct buffer fields = {0};
+
+		random_long_fields(first, LONG_FIELDS_PER_PUT, &fields);
+		send_alone((struct command){.op = COMMAND_ELEMENTS,
+		    .database = key->database,
+		    .key = slice_of_string(key->name),
+		    .value = buffer_slice(&fields),
+		    .delta = ELEMENTS_RULES_MAX});
+		buffer_deinit(&fields);
+	}
+}
+
+/* Random fields are too short for a sparse hash, so it starts prefilled. */
+static void
+enable_apply_v3(void)
+{
+	for (size_t i = 0; i < KEYS; i++)
+		if (keys[i].usual_type == VALUE_HASH &&
+		    keys[i].capacity >= LONG_FIELDS)
+			put_long_fields(&keys[i]);
+	send_alone(command_enable_chunks());
+	send_alone(command_enable_apply_v3());
+}
+
+static void
 create_keys(void)
 {
 	for (unsigned i = 0; i < KEYS; i++) {
@@ -587,10 +621,8 @@ main(int argc, char **argv)
 	/* Revisions before 0.5.0 differ on long strings with both features. */
 	send_alone(
 	    is_apply_v2 ? command_enable_apply_v2() : command_enable_chunks());
-	if (is_apply_v2 && strcmp(argv[4], "apply-v3") == 0) {
-		send_alone(command_enable_chunks());
-		send_alone(command_enable_apply_v3());
-	}
+	if (is_apply_v2 && strcmp(argv[4], "apply-v3") == 0)
+		enable_apply_v3();
 	while (command_count < command_count_max) {
 		now_ms += random_below(20);
 		/* Distant deadlines pass, and so does the writer's. */

@@ -17,6 +17,7 @@
 /* No element is added to a mutation of this size. */
 #define FULL_BYTES (ELEMENTS_BYTES_MAX / 2)
 #define IDS_PER_MS 3u
+#define LONG_VALUE_BYTES 300u
 
 #define PICK(...)                                     \
 	((const int64_t[]){__VA_ARGS__}[random_below( \
@@ -552,6 +553,16 @@ mutate_stream(const struct draft *draft)
 		stream_entry_append(draft->out,
 		    id_of(kept < key->next_id ? key->next_id - kept : 0),
 		    SLICE_EMPTY);
+}
+
+void
+random_long_fields(uint32_t first, uint32_t count, struct buffer *out)
+{
+	elements_begin(out, ELEMENTS_PUT, VALUE_HASH);
+	for (uint32_t i = first; i < first + count; i++)
+		elements_add(out, member_of(i),
+		    slice_of(
+			noise + random_below(NOISE_BYTES), LONG_VALUE_BYTES));
 }
 
 void

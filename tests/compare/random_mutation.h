@@ -42,4 +42,7 @@ struct slice random_bytes(size_t size_max);
 void random_mutation(struct random_key *key, enum value_type type,
     uint64_t now_ms, struct buffer *out);
 
+/* Appends a put of `count` fields with long values, numbered from `first`. */
+void random_long_fields(uint32_t first, uint32_t count, struct buffer *out);
+
 #endif
