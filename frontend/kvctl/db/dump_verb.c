@@ -69,8 +69,11 @@ set_head(json_t *object, const struct large *large)
 	output_set_number(head, "version", large->version);
 	output_set_number(head, "count", large->count);
 	output_set_number(head, "bytes", large->bytes);
-	if (large_has_buckets(large->type))
+	if (large_has_buckets(large->type)) {
 		output_set_number(head, "buckets", large->buckets);
+		json_object_set_new(
+		    head, "seed", json_sprintf("%016" PRIx64, large->seed));
+	}
 	if (large->cuts.size > 0)
 		output_set_number(
 		    head, "cuts", large->cuts.size / BUCKET_CUT_BYTES);
