@@ -91,7 +91,8 @@ bucket_resize_separate(struct bucket_change *change, struct error *err)
 	const struct arena_mark mark = arena_mark(change->step->memory);
 
 	for (; change->splits < SPLITS_MAX &&
-	     write_limits_find_oversize(change->step);
+	     write_limits_find_oversize(
+		 change->step->evaluation->writes, change->step->sequence);
 	     change->splits++) {
 		if (halve(change, err) != STATUS_OK)
 			return err->code;

@@ -3,16 +3,20 @@
  * step_expand() charges (common/types/FORMAT.md, "The copy budget").
  *
  * Private to storaged/apply. A small command may copy a huge neighbour: in the
- * bucket of a sorted set, in the tree of field deadlines, or by a split, a merge
- * or a conversion of buckets. Each copy takes memory until the batch ends. Work
- * that can wait is left to a later batch, so that hardly any command is refused.
+ * bucket of a sorted set, in the tree of field deadlines, or by a split, a
+ * merge or a conversion of buckets. Each copy takes memory until the batch
+ * ends. Work that can wait is left to a later batch, so that hardly any command
+ * is refused.
  *
  * All of this needs FEATURE_APPLY_V4, and its constants are part of the format.
  */
 #ifndef STORAGED_APPLY_COPY_BUDGET_H
 #define STORAGED_APPLY_COPY_BUDGET_H
 
-#include "storaged/apply/evaluate_private.h"
+#include "common/base/attributes.h"
+#include "common/command/batch.h"
+#include "common/command/limits.h"
+#include "storaged/apply/evaluation.h"
 
 /* Smaller parts do not count: the write set reuses their memory. */
 #define COPY_COUNTED_BYTES_MIN 3072u

@@ -129,7 +129,7 @@ evaluate_reading(const struct evaluation *evaluation, struct buffer *reply,
 	enum status status =
 	    evaluate_batch(evaluation, false, reply, &need, err);
 
-	/* An overlay has no memtable. Its commit is checked when it is applied. */
+	/* An overlay has no memtable. The store checks its commit. */
 	if (status == STATUS_OK && store->hold == NULL &&
 	    UNLIKELY(!write_limits_admit(evaluation->writes, &need))) {
 		*evaluation->was_strict = true;
@@ -346,17 +346,19 @@ has_copied_enough(const struct state *state)
 	    state->evaluation, &state->expansion, COPY_BATCH_BYTES_MAX);
 }
 
-/* Keeps the versions that a read has seen, and checks the size of the writes. */
+/* Checks the size of the writes, and keeps the versions that a read sees. */
 static inline void
 finish_step(struct state *state, struct step *step, enum group_result *result)
 {
 	if (UNLIKELY(state->expansion.is_strict) && *result == GROUP_APPLIED)
-		*result = unless_first(state, write_limits_check_step(step));
+		*result = unless_first(state,
+		    write_limits_check_command(state->evaluation->writes,
+			step->sequence, &state->expansion, &step->reply));
 	if (!command_is_read(&step->command))
 		return;
 	/* The reader may continue in the store, as of this command. */
 	write_set_keep(state->evaluation->writes);
-	/* So within a transaction, each read makes the next edits copy again. */
+	/* So in a transaction, each read makes the next edits copy again. */
 	if (has_copied_enough(state))
 		*result = unless_first(state, GROUP_REPLY_FULL);
 }

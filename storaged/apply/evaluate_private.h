@@ -25,17 +25,6 @@ struct deferred_edits;
 struct open_head;
 struct cell;
 
-/* Bytes of values written that the batch does not carry. */
-struct expansion {
-	/* In all groups; failed ones too: their copies are kept to the end. */
-	size_t bytes;
-	size_t group_bytes; /* in this one */
-	uint64_t copied_bytes; /* copy_budget.h */
-	uint64_t conversion_debt; /* in bytes: sparse_hash.c */
-	bool is_strict; /* write_limits.h */
-	uint64_t written_bytes; /* counted only then */
-};
-
 /* The data that earlier commands of the group pass to later ones. */
 struct taken {
 	enum value_type type; /* of the popped elements */

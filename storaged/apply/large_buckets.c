@@ -60,7 +60,7 @@ cut_bucket(struct bucket_change *change, uint32_t bucket, struct packed value)
 	if (bucket < large_sparse_end(&change->large))
 		return false;
 	end = large_bucket_after(&change->large, bucket);
-	/* The sparse bucket of an element is the last possible cut before it. */
+	/* An element's sparse bucket is the last possible cut before it. */
 	sparse.large.sparse_buckets = BUCKETS_MAX;
 	sorted = large_buckets_sort(&sparse, value, &count);
 	for (uint32_t i = 0; i < count; i++) {

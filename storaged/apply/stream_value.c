@@ -205,7 +205,7 @@ trim(struct stream *stream, struct slice from, uint64_t *removed,
 	if (has(stream, STREAM_BY_COUNT) && count > most)
 		*removed = count - most;
 	if (has(stream, STREAM_BY_ID)) {
-		/* An XADD takes a malformed MINID, with a value, for an entry. */
+		/* XADD mistakes a MINID that has a value for an entry. */
 		if (!stream_entry_take(&from, &id, &fields))
 			return ordered_refuse(value, ELEMENTS_ID_TOO_SMALL);
 		if (stream_rank(&value->tree, id, removed, err) != STATUS_OK)

@@ -1,6 +1,7 @@
 #include "storaged/apply/write_limits.h"
 
 #include "common/base/arithmetic.h"
+#include "common/command/limits.h"
 #include "common/types/elements.h"
 #include "common/types/large.h"
 #include "storaged/apply/write_set_private.h"
@@ -32,13 +33,12 @@ write_limits_admit(const struct write_set *set, const struct apply_need *need)
 }
 
 static struct written
-measure_step(const struct step *step)
+measure_command(const struct write_set *set, uint64_t sequence)
 {
-	const struct write_set *set = step->evaluation->writes;
 	struct written written = {0};
 
 	for (size_t i = set->count;
-	     i > 0 && set->writes[i - 1].sequence == step->sequence; i--) {
+	     i > 0 && set->writes[i - 1].sequence == sequence; i--) {
 		const struct cell *cell = set->writes[i - 1].cell;
 		size_t size;
 
@@ -56,23 +56,22 @@ measure_step(const struct step *step)
 }
 
 bool
-write_limits_find_oversize(const struct step *step)
+write_limits_find_oversize(const struct write_set *set, uint64_t sequence)
 {
-	return measure_step(step).value_bytes_max > VALUE_BYTES_MAX;
+	return measure_command(set, sequence).value_bytes_max > VALUE_BYTES_MAX;
 }
 
 enum group_result
-write_limits_check_step(struct step *step)
+write_limits_check_command(const struct write_set *set, uint64_t sequence,
+    struct expansion *expansion, struct reply_command *reply)
 {
-	const struct written written = measure_step(step);
+	const struct written written = measure_command(set, sequence);
 
 	if (written.value_bytes_max > VALUE_BYTES_MAX) {
-		step->reply =
-		    (struct reply_command){.reason = ELEMENTS_TOO_LARGE};
+		*reply = (struct reply_command){.reason = ELEMENTS_TOO_LARGE};
 		return GROUP_REFUSED;
 	}
-	step->expansion->written_bytes += written.bytes;
-	return step->expansion->written_bytes > STRICT_BYTES_MAX
-	    ? GROUP_REPLY_FULL
-	    : GROUP_APPLIED;
+	expansion->written_bytes += written.bytes;
+	return expansion->written_bytes > STRICT_BYTES_MAX ? GROUP_REPLY_FULL
+							   : GROUP_APPLIED;
 }

@@ -10,8 +10,9 @@
 #ifndef STORAGED_APPLY_WRITE_LIMITS_H
 #define STORAGED_APPLY_WRITE_LIMITS_H
 
+#include "common/command/reply.h"
 #include "storaged/apply/apply_store.h"
-#include "storaged/apply/evaluate_private.h"
+#include "storaged/apply/evaluation.h"
 
 /* The writes of one batch, which must fit one memtable. Part of the format. */
 #define WRITTEN_BYTES_MAX ((UINT64_C(15) << 30) - (1u << 20))
@@ -21,10 +22,12 @@
 bool
 write_limits_admit(const struct write_set *set, const struct apply_need *need);
 
-/* Returns true if an entry that the step has written is too large. */
-bool write_limits_find_oversize(const struct step *step);
+/* Returns true if the last command has written an oversize entry. */
+bool write_limits_find_oversize(const struct write_set *set, uint64_t sequence);
 
-/* Returns the result of an applied command in a strict evaluation. */
-enum group_result write_limits_check_step(struct step *step);
+/* Returns the result of the last command in a strict evaluation. */
+enum group_result
+write_limits_check_command(const struct write_set *set, uint64_t sequence,
+    struct expansion *expansion, struct reply_command *reply);
 
 #endif

@@ -1,6 +1,7 @@
 /* Commands that would write more than an entry or a memtable can hold. */
 #include "common/codec/checksum.h"
 #include "common/lsm/memtable/memtable_writer.h"
+#include "common/lsm/record/entry.h"
 #include "storaged/apply/write_limits.h"
 #include "storaged/apply/write_set.h"
 #include "tests/support/memory/huge_elements.h"
