@@ -201,7 +201,7 @@ join(struct bucket_change *change, bool *is_joined, struct error *err)
 	encoding = unify(change, values);
 	size = values[0].size + values[1].size;
 	*is_joined =
-	    size <= VALUE_BYTES_MAX || change->step->evaluation->cuts_buckets;
+	    size <= VALUE_BYTES_MAX || change->step->evaluation->has_v4_limits;
 	if (!*is_joined)
 		return STATUS_OK;
 	change->large.buckets--;

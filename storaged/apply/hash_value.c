@@ -345,5 +345,33 @@ apply_mutation(struct step *step, enum group_result *result, struct error *err)
 	return STATUS_OK;
 }
 
-const struct type_apply hash_apply = {.apply = apply_mutation};
+/* HINCRBY may lengthen a field beyond what COPY or an import can carry. */
+static bool
+is_sum_too_long(const struct step *step)
+{
+	enum elements_op op = elements_mutation_op(step->command.value);
+	struct packed named = elements_named(step->command.value);
+	struct element field;
+
+	return (op == ELEMENTS_ADD || op == ELEMENTS_ADD_FLOAT) &&
+	    step->evaluation->has_v4_limits && packed_next(&named, &field) &&
+	    field.member.size + step->reply.old.size > ELEMENT_BYTES_MAX;
+}
+
+static enum status
+apply_to_hash(struct step *step, enum group_result *result, struct error *err)
+{
+	if (LIKELY(step->command.value.size <= ELEMENTS_BYTES_MAX))
+		return apply_mutation(step, result, err);
+	if (apply_mutation(step, result, err) != STATUS_OK)
+		return err->code;
+	if (*result == GROUP_APPLIED && is_sum_too_long(step)) {
+		step->reply =
+		    (struct reply_command){.reason = ELEMENTS_TOO_LARGE};
+		*result = GROUP_REFUSED;
+	}
+	return STATUS_OK;
+}
+
+const struct type_apply hash_apply = {.apply = apply_to_hash};
 const struct type_apply set_apply = {.apply = apply_mutation};

@@ -87,7 +87,7 @@ static bool
 needs_cut(const struct bucket_change *change, size_t size)
 {
 	return UNLIKELY(size > VALUE_BYTES_MAX) &&
-	    change->step->evaluation->cuts_buckets;
+	    change->step->evaluation->has_v4_limits;
 }
 
 void
@@ -252,7 +252,7 @@ large_buckets_change_one(struct bucket_change *change, uint32_t bucket,
 	if (large_buckets_read(change, bucket, &old, err) != STATUS_OK)
 		return err->code;
 	overflows = is_overfull(change, old, list);
-	if (overflows && !step->evaluation->cuts_buckets) {
+	if (overflows && !step->evaluation->has_v4_limits) {
 		step->reply.reason = ELEMENTS_TOO_LARGE;
 		*result = GROUP_REFUSED;
 		return STATUS_OK;

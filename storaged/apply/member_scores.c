@@ -342,7 +342,7 @@ member_scores_write(struct ordered *value, const struct member_scores *scores,
 			      : make(value, &hash, err)) != STATUS_OK)
 		return err->code;
 	if (UNLIKELY(value->step->expansion->is_strict) &&
-	    !value->step->evaluation->cuts_buckets &&
+	    !value->step->evaluation->has_v4_limits &&
 	    value->result == GROUP_APPLIED &&
 	    bucket_resize_separate(&hash, err) != STATUS_OK)
 		return err->code;

@@ -579,7 +579,8 @@ evaluate_combine(
 	step->reply.has_integer = true;
 	step->reply.integer = (int64_t)value.size;
 	step->reply.affected = value.size > 0 || step->present;
-	if (*result == GROUP_APPLIED)
+	/* The result is no longer than a source, which has been charged. */
+	if (*result == GROUP_APPLIED && !step->evaluation->has_v4_limits)
 		*result = step_expand(step, value.size);
 	if (*result == GROUP_APPLIED && value.size > 0)
 		large_value_leave(step);

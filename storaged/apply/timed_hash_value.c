@@ -283,7 +283,7 @@ edit_bucket(struct hash *hash, struct field_request *requests, uint32_t count,
 	if (hash->result != GROUP_APPLIED || !states.is_changed)
 		return STATUS_OK;
 	if (inline_value_size(&states.value) <= VALUE_BYTES_MAX ||
-	    hash->step->evaluation->cuts_buckets) {
+	    hash->step->evaluation->has_v4_limits) {
 		hash->is_changed = true;
 		account_states(hash, &states);
 		large_buckets_edit(

@@ -1,7 +1,9 @@
 /* Commands that would write more than an entry or a memtable can hold. */
+#include "common/codec/append.h"
 #include "common/codec/checksum.h"
 #include "common/lsm/memtable/memtable_writer.h"
 #include "common/lsm/record/entry.h"
+#include "common/types/elements.h"
 #include "storaged/apply/write_limits.h"
 #include "storaged/apply/write_set.h"
 #include "tests/support/memory/huge_elements.h"
@@ -11,6 +13,7 @@
 #define HUGE_BYTES (VALUE_BYTES_MAX / 2)
 
 static struct huge_elements set;
+static uint8_t value[VALUE_BYTES_MAX];
 
 /* Stores one huge member, and returns another whose hash has `bits` of it. */
 static struct huge_name
@@ -68,10 +71,79 @@ inseparable_member_is_refused_alone(void)
 	huge_elements_deinit(&set);
 }
 
+static enum group_result
+send_command(const struct command *command)
+{
+	CU_ASSERT_TRUE_FATAL(batch_builder_add(&set.batch, command));
+	batch_builder_end_group(&set.batch);
+	return huge_elements_send(&set);
+}
+
+/* Adds 10^300 to a field whose name leaves room for 100 digits. */
+static enum group_result
+add_to_longest_field(struct command rules)
+{
+	struct command command = {.op = COMMAND_ELEMENTS,
+	    .key = slice_of_string("h"),
+	    .delta = ELEMENTS_RULES_MAX};
+	struct buffer mutation = {0};
+	enum group_result result;
+
+	huge_elements_init(&set, VALUE_HASH, rules);
+	elements_begin(&mutation, ELEMENTS_ADD_FLOAT, VALUE_HASH);
+	elements_add(&mutation, slice_of(value, ELEMENT_BYTES_MAX - 100),
+	    slice_of_string("1e300"));
+	command.value = buffer_slice(&mutation);
+	result = send_command(&command);
+	buffer_deinit(&mutation);
+	huge_elements_deinit(&set);
+	return result;
+}
+
+static void
+sum_cannot_lengthen_a_field_past_its_limit(void)
+{
+	CU_ASSERT_EQUAL(
+	    add_to_longest_field(command_enable_apply_v3()), GROUP_APPLIED);
+	CU_ASSERT_EQUAL(
+	    add_to_longest_field(command_enable_apply_v4()), GROUP_REFUSED);
+}
+
+static enum group_result
+combine_longest_values(struct command rules, unsigned count)
+{
+	struct command command = {.op = COMMAND_PUT,
+	    .key = slice_of_string("a"),
+	    .value = slice_of(value, sizeof(value))};
+	struct buffer sources = {0};
+	enum group_result result;
+
+	huge_elements_init(&set, VALUE_HASH, rules);
+	CU_ASSERT_EQUAL(send_command(&command), GROUP_APPLIED);
+	while (count-- > 0)
+		varint_sized_append(&sources, command.key);
+	command.op = COMMAND_COMBINE;
+	command.value = buffer_slice(&sources);
+	result = send_command(&command);
+	buffer_deinit(&sources);
+	huge_elements_deinit(&set);
+	return result;
+}
+
+static void
+bitop_reads_up_to_its_stated_limit(void)
+{
+	CU_ASSERT_EQUAL(combine_longest_values(command_enable_apply_v3(), 4),
+	    GROUP_TOO_LARGE);
+	CU_ASSERT_EQUAL(combine_longest_values(command_enable_apply_v4(), 4),
+	    GROUP_APPLIED);
+	CU_ASSERT_EQUAL(combine_longest_values(command_enable_apply_v4(), 5),
+	    GROUP_TOO_LARGE);
+}
+
 static void
 admitted_writes_fit_a_memtable(void)
 {
-	static uint8_t value[VALUE_BYTES_MAX];
 	struct write_set *writes = write_set_create();
 	struct entry entry = {.key = slice_of_string("k"),
 	    .value = slice_of(value, sizeof(value)),
@@ -102,6 +174,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(
 		bucket_that_is_oversize_only_within_a_batch_is_not_split),
 	    SUITE_CASE(inseparable_member_is_refused_alone),
+	    SUITE_CASE(sum_cannot_lengthen_a_field_past_its_limit),
+	    SUITE_CASE(bitop_reads_up_to_its_stated_limit),
 	    SUITE_CASE(admitted_writes_fit_a_memtable),
 	};
 
