@@ -99,8 +99,10 @@ add_reads(struct resp_call *call)
 static enum status
 no_room(struct error *err)
 {
-	return error_set(
-	    err, STATUS_INVALID, "it is more than one batch may hold");
+	return error_set(err, STATUS_INVALID,
+	    "it is more than one batch may hold: %u MiB, %u commands, or %u "
+	    "range deletions such as FLUSHDB",
+	    BATCH_BYTES_MAX >> 20, BATCH_COMMANDS_MAX, BATCH_RANGES_MAX);
 }
 
 /* Adds the groups of the call. Fails without room, or if it hits a limit. */

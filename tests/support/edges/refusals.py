@@ -36,7 +36,8 @@ REFUSALS = [(re.compile(pattern), names.split()) for pattern, names in (
     ("maximum allowed size|a string has at most|document exceeds", "value"),
     ("name of a consumer group", "group_name"),
     ("BITOP reads", "bitop"),
-    ("flush at most|range deletions", "flushes"),
+    ("flush at most", "flushes"),
+    ("one batch may hold", "flushes batch"),
     ("nest|levels", "depth"),
     ("enough memory|can use at most .* keys", "script_memory"),
     ("return or rewrite|writes rewrite", "reply rewrite"),
@@ -202,7 +203,10 @@ class Demand:
             for word in command[3:] if isinstance(word, str) and word[0] == "[")
 
     def batch(self) -> bool:
-        return size_of(self.commands, FRAMING_BYTES) > STATED["BATCH_BYTES_MAX"]
+        """A batch has one command for each key."""
+        key_count = sum(len(keys_of(command)) for command in self.commands)
+        return key_count > STATED["BATCH_COMMANDS_MAX"] or size_of(
+            self.commands, FRAMING_BYTES) > STATED["BATCH_BYTES_MAX"]
 
     def reply(self) -> bool:
         return self.effects.reply_bytes > STATED["REPLY_BYTES_MAX"]
