@@ -55,13 +55,11 @@ class Arguments:
         self.key_prefix = key_prefix
         self.ask_oracle = ask_oracle
         self.size_edge = self.pick_threshold(budget // 2, (
-            [STATED["VALUE_BYTES_MAX"], STATED["ELEMENT_BYTES_MAX"]],
             thresholds.STATED_SIZES, thresholds.INTERNAL_SIZES))
         self.count_edge = self.pick_threshold(budget // 2 // ARGUMENT_COST, (
             thresholds.STATED_COUNTS, *[thresholds.INTERNAL_COUNTS] * 9))
         self.shapes = chance.choice((
-            ["large"], ["large"], ["many", "parts"],
-            ["large", "large", "many", "parts"]))
+            ["large"], ["many", "parts"], ["large", "large", "many", "parts"]))
         self.alphabet = chance.choice(list(ALPHABETS))
         self.shares_prefixes = chance.random() < 0.3
         self.own_database = chance.choice((0, 0, 1))
@@ -73,6 +71,11 @@ class Arguments:
         self.members: list[bytes] = []
         self.serial = self.last_id = 0
         self.begin("small", 1)
+
+    def aim_at_largest_values(self) -> None:
+        self.size_edge = STATED[self.chance.choice(
+            ("VALUE_BYTES_MAX", "ELEMENT_BYTES_MAX"))]
+        self.shapes = ["large"]
 
     def pick_threshold(self, highest: int, tables: tuple) -> int:
         fitting = [[value for value in table if value <= highest]

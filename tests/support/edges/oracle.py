@@ -25,8 +25,9 @@ from support.redis import references
 from support.redis.redis_server import RedisServer, installed
 
 DOCUMENT_MARK = b"document number "
-# One delivery has "about 4 MiB", which includes its pending entries.
-DELIVERY_BYTES_MIN = 3 * MIB
+# One delivery has "about 4 MiB", which includes its pending entries. Those of
+# a transaction share at least 8 MiB, with the stored data that they rewrite.
+DELIVERY_BYTES_MIN, SHARED_DELIVERY_BYTES_MIN = 3 * MIB, 8 * MIB
 PENDING_ENTRY_BYTES = 64
 # Runs a command for each key with a prefix. "KEY" stands for the key.
 FOR_EACH_KEY = """
@@ -146,9 +147,12 @@ class Oracle:
             start = reply[0] if is_claim else b"(" + entries[-1][0]
             following = self.ask("XRANGE", *keys_of(command), start, "+",
                                  "COUNT", 1)
-            self.delivered_bytes += size_of(entries) + len(entries) * (
-                PENDING_ENTRY_BYTES + size_of(command[2:4]))
-            if self.delivered_bytes + size_of(following) > DELIVERY_BYTES_MIN:
+            size = size_of([entries, following]) + len(entries) * (
+                PENDING_ENTRY_BYTES + 2 * size_of(command[2:4]))
+            self.delivered_bytes += size + self.ask(
+                "MEMORY", "USAGE", *keys_of(command), "SAMPLES", 0)
+            if size > DELIVERY_BYTES_MIN or \
+                    self.delivered_bytes > SHARED_DELIVERY_BYTES_MIN:
                 command, at = command.copy(), command.index("COUNT") + 1
                 command[at] = min(command[at], len(entries) +
                                   (len(reply[2]) if is_claim else 0))

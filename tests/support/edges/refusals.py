@@ -40,7 +40,7 @@ REFUSALS = [(re.compile(pattern), names.split()) for pattern, names in (
     ("one batch may hold", "flushes batch"),
     ("nest|levels", "depth"),
     ("enough memory|can use at most .* keys", "script_memory"),
-    ("return or rewrite|writes rewrite", "reply rewrite"),
+    ("return or rewrite|writes rewrite", "bitop reply rewrite"),
     ("reply (would|is too)|result would|can be popped", "reply"),
     ("batch size limit|commands of a MULTI|JSON.MSET writes",
      "batch rewrite"),
@@ -73,7 +73,7 @@ def element_sizes(command: list) -> list[int]:
         return list(map(sum, zip(sizes[::2], sizes[1::2])))
     if name.startswith("HINCRBY"):
         return [size_of(command[2:])]
-    if re.match("Z|GEO", name):
+    if re.match("Z(ADD|INCRBY|REM$)|GEOADD", name):
         return [size + SCORE_BYTES for size in sizes]
     return sizes if re.match("[HL]|RPUSH|S(ADD|REM|M)", name) else []
 
