@@ -20,6 +20,9 @@
 /* This many pending entries can be deleted in place, however scattered. */
 #define QUICK_PENDING_COUNT_MAX 4096U
 
+/* The header of a range removal, and the lengths and scores of its bounds. */
+#define RANGE_OVERHEAD_BYTES 32U
+
 /* Ranges of sorted sets */
 
 enum range_removal {
@@ -317,6 +320,15 @@ restores_bulk(const struct resp_call *call)
 }
 
 bool
+resp_has_long_bounds(const struct resp_call *call)
+{
+	return call->count == 4 &&
+	    call->arguments[2].size + call->arguments[3].size >
+	    ELEMENTS_BYTES_MAX - RANGE_OVERHEAD_BYTES &&
+	    resp_is_called(call, "zremrangebylex");
+}
+
+bool
 resp_is_bulk(const struct resp_call *call, struct bulk_conditions conditions)
 {
 	uint64_t flags = call->command->flags;
@@ -326,6 +338,8 @@ resp_is_bulk(const struct resp_call *call, struct bulk_conditions conditions)
 
 	if (call->command->kind == KIND_RESTORE)
 		return restores_bulk(call);
+	if (resp_has_long_bounds(call))
+		return true;
 	peek_collection(call, &memory, &view);
 	if ((flags & CMD_BULK_BY_ARGUMENTS) != 0)
 		is_bulk = resp_has_bulk_arguments(

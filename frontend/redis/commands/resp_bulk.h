@@ -32,6 +32,12 @@ bool
 resp_is_bulk(const struct resp_call *call, struct bulk_conditions conditions);
 
 /*
+ * Returns true for a ZREMRANGEBYLEX whose bounds do not fit one mutation. A
+ * transaction worker finds their ranks, and removes by those.
+ */
+bool resp_has_long_bounds(const struct resp_call *call);
+
+/*
  * Running. Outside a transaction worker, and for a small write, these functions
  * do nothing and return false.
  */

@@ -1,5 +1,6 @@
 /* The commands of the Redis protocol that change a sorted set. */
 #include "frontend/redis/commands/resp_bulk.h"
+#include "frontend/redis/commands/resp_collections.h"
 #include "frontend/redis/commands/resp_elements.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_scores.h"
@@ -119,6 +120,27 @@ resp_parse_removed_range(struct resp_call *call, struct resp_range *out)
 	return resp_take_bounds(call, 2, 3, kind, out);
 }
 
+/* Returns false after writing the error. */
+static bool
+convert_to_ranks(struct resp_call *call, struct resp_range *range)
+{
+	struct tree_range ranks;
+	struct value_tree set = {0};
+	struct error err;
+	bool is_empty;
+
+	if (!resp_open_collection(call, 1, 1U << VALUE_SORTED_SET, &set.view))
+		return false;
+	if (sorted_set_find_range(value_tree_open(&set), &range->range, &ranks,
+		&err) != STATUS_OK)
+		return resp_ordered_fail(call, 1, &err);
+	is_empty = ranks.from >= ranks.end;
+	range->range.flags = 0;
+	range->range.first = is_empty ? 1 : (int64_t)ranks.from;
+	range->range.last = is_empty ? 0 : (int64_t)ranks.end - 1;
+	return true;
+}
+
 /* ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX */
 enum answer
 resp_run_zremrange(struct resp_call *call)
@@ -132,6 +154,9 @@ resp_run_zremrange(struct resp_call *call)
 	if (!resp_parse_removed_range(call, &range) ||
 	    resp_bulk_remove_range(call, &range, &answer))
 		return answer;
+	if (call->staging != NULL && resp_has_long_bounds(call) &&
+	    !convert_to_ranks(call, &range))
+		return ANSWER_REPLIED;
 	change.flags = range.range.flags;
 	change.first = range.range.first;
 	change.second = range.range.last;
