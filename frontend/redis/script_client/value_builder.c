@@ -61,6 +61,7 @@ struct value_builder {
 	struct arena memory; /* of the recipe */
 	struct build_request request; /* borrows the notes of the call */
 	struct recipe recipe;
+	bool is_removal; /* cached, since finding out decodes all elements */
 	struct recipe_steps *steps;
 	struct recipe_step step;
 	uint64_t step_count;
@@ -192,8 +193,7 @@ add_group(struct batch_builder *batch, const void *source)
 		first = staged_key_command(COMMAND_DELETE, key);
 		return batch_builder_add(batch, &first);
 	}
-	if (recipe_is_removal(&builder->recipe) &&
-	    !batch_builder_add(batch, &marker))
+	if (builder->is_removal && !batch_builder_add(batch, &marker))
 		return false;
 	first.flags |= COMMAND_IF_PRESENT;
 	if (builder->receipt.has_value && !batch_builder_add(batch, &first))
@@ -231,8 +231,8 @@ count_results(struct value_builder *builder, const struct write_result *result)
 {
 	struct build_receipt *receipt = &builder->receipt;
 	struct reply_cursor cursor = result->commands;
-	uint32_t first = (recipe_is_removal(&builder->recipe) ? 1U : 0U) +
-	    (receipt->has_value ? 1U : 0U);
+	uint32_t first =
+	    (builder->is_removal ? 1U : 0U) + (receipt->has_value ? 1U : 0U);
 	uint32_t last = result->group.command_count - 1;
 	struct reply_command command;
 
@@ -261,8 +261,7 @@ may_remove_in_place(
     const struct value_builder *builder, const struct write_result *result)
 {
 	return result->outcome == WRITE_NOT_APPLIED &&
-	    result->status == STATUS_NO_SPACE &&
-	    recipe_is_removal(&builder->recipe) &&
+	    result->status == STATUS_NO_SPACE && builder->is_removal &&
 	    !builder->call->staged.has_lacked_space;
 }
 
@@ -486,6 +485,7 @@ value_builder_start(struct value_builders *builders, struct script_calls *calls)
 	/* Later requests of the client wait, and those of others do not. */
 	call->resp->scripts.slow = call;
 	call->runs_alone = true;
+	builder->is_removal = recipe_is_removal(&builder->recipe);
 	builder->steps = recipe_steps_create(&builder->recipe);
 	note_keys(builder);
 	renew_reservation(builder);
