@@ -175,7 +175,7 @@ test: #! run the quick tests (MODE=asan or tsan; TESTS=paths)
 	    $(filter $(BUILD)/%,$(SELECTED))
 	@./tests/run.sh $(BUILD) $(or $(TESTS),quick)
 
-.PHONY: gate suite-times suite-programs
+.PHONY: gate suite-times suite-programs test-programs
 gate: #! run what every change must pass: most tests, tidy and lint
 	@./.ci/run
 
