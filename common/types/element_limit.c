@@ -1,6 +1,9 @@
 #include "common/types/element_limit.h"
 
 #include "common/types/hash_fields.h"
+#include "common/types/ordered_change.h"
+#include "common/types/tree_record.h"
+#include "common/types/type_encoding.h"
 
 /* Room for the header, the lengths, and arguments such as LINSERT's pivot. */
 #define MUTATION_MARGIN_BYTES 4096u
@@ -15,8 +18,9 @@ element_limit_admits(enum value_type encoding, const struct element *element)
 	    field.name.size + field.value.size <= ELEMENT_BYTES_MAX;
 }
 
-bool
-element_limit_admits_mutation(struct slice mutation)
+/* Checks the sizes of a mutation and of its elements, but not their number. */
+static bool
+has_legal_sizes(struct slice mutation)
 {
 	struct element element;
 	struct packed named;
@@ -30,4 +34,44 @@ element_limit_admits_mutation(struct slice mutation)
 		if (!element_limit_admits(named.type, &element))
 			return false;
 	return true;
+}
+
+bool
+elements_fit(struct slice mutation)
+{
+	struct element element;
+	struct packed named;
+
+	if (LIKELY(mutation.size <= ELEMENTS_BYTES_MAX))
+		return true;
+	if (value_type_is_ordered(elements_list_type(mutation)))
+		return ordered_fits(mutation) && has_legal_sizes(mutation);
+	named = elements_named(mutation);
+	return has_legal_sizes(mutation) && packed_next(&named, &element) &&
+	    named.elements.size == 0;
+}
+
+static unsigned
+features_of(struct slice mutation)
+{
+	enum value_type type = elements_list_type(mutation);
+
+	return elements_mutation_op(mutation) == ELEMENTS_REPLACE &&
+		type_layout(type)->has_records &&
+		tree_record_count(type, elements_named(mutation).elements) > 0
+	    ? ELEMENTS_GROUPS
+	    : mutation_op_of(mutation)->features;
+}
+
+unsigned
+elements_rules(struct slice mutation)
+{
+	if (UNLIKELY(mutation.size > ELEMENT_BYTES_MAX))
+		return ORDERED_RULES | features_of(mutation) |
+		    ELEMENTS_APPLY_V4;
+	return elements_list_type(mutation) <= VALUE_SET &&
+		elements_mutation_op(mutation) <= ELEMENTS_COLLECT &&
+		mutation.size <= OLDER_ELEMENT_BYTES_MAX
+	    ? ELEMENTS_RULES
+	    : ORDERED_RULES | features_of(mutation);
 }

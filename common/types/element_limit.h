@@ -3,7 +3,8 @@
  *
  * The limit counts the client's data, and neither the lengths nor the header of
  * a mutation. So an element that one command has stored is also accepted by
- * every other command, and by an import.
+ * every other command, and by an import. elements_fit() and elements_rules()
+ * apply the limit to a whole mutation.
  */
 #ifndef COMMON_TYPES_ELEMENT_LIMIT_H
 #define COMMON_TYPES_ELEMENT_LIMIT_H
@@ -22,8 +23,5 @@
 
 bool
 element_limit_admits(enum value_type encoding, const struct element *element);
-
-/* Checks the sizes of a mutation and of its elements, but not their number. */
-bool element_limit_admits_mutation(struct slice mutation);
 
 #endif

@@ -9,7 +9,6 @@
 #include "common/codec/decimal.h"
 #include "common/codec/extended.h"
 #include "common/codec/integer.h"
-#include "common/types/element_limit.h"
 #include "common/types/field_change.h"
 #include "common/types/members.h"
 #include "common/types/ordered_change.h"
@@ -233,21 +232,6 @@ adds_number(const struct order *order, const struct element *element)
 }
 
 bool
-elements_fit(struct slice mutation)
-{
-	struct element element;
-	struct packed named;
-
-	if (LIKELY(mutation.size <= ELEMENTS_BYTES_MAX))
-		return true;
-	if (value_type_is_ordered(elements_list_type(mutation)))
-		return ordered_fits(mutation);
-	named = elements_named(mutation);
-	return element_limit_admits_mutation(mutation) &&
-	    packed_next(&named, &element) && named.elements.size == 0;
-}
-
-bool
 elements_check(struct slice mutation)
 {
 	struct ordered_change change;
@@ -307,31 +291,6 @@ bool
 elements_drain(struct slice mutation)
 {
 	return mutation_op_of(mutation)->drains;
-}
-
-static unsigned
-features_of(struct slice mutation)
-{
-	enum value_type type = elements_list_type(mutation);
-
-	return elements_mutation_op(mutation) == ELEMENTS_REPLACE &&
-		type_layout(type)->has_records &&
-		tree_record_count(type, elements_named(mutation).elements) > 0
-	    ? ELEMENTS_GROUPS
-	    : mutation_op_of(mutation)->features;
-}
-
-unsigned
-elements_rules(struct slice mutation)
-{
-	if (UNLIKELY(mutation.size > ELEMENT_BYTES_MAX))
-		return ORDERED_RULES | features_of(mutation) |
-		    ELEMENTS_APPLY_V4;
-	return elements_list_type(mutation) <= VALUE_SET &&
-		elements_mutation_op(mutation) <= ELEMENTS_COLLECT &&
-		mutation.size <= OLDER_ELEMENT_BYTES_MAX
-	    ? ELEMENTS_RULES
-	    : ORDERED_RULES | features_of(mutation);
 }
 
 enum elements_op

@@ -1,7 +1,6 @@
 #include "common/types/ordered_change.h"
 
 #include "common/codec/append.h"
-#include "common/types/element_limit.h"
 #include "common/types/elements.h"
 #include "common/types/type_encoding.h"
 
@@ -87,8 +86,7 @@ ordered_fits(struct slice mutation)
 	struct ordered_change change;
 	struct element element;
 
-	return element_limit_admits_mutation(mutation) &&
-	    ordered_open(mutation, &change) &&
+	return ordered_open(mutation, &change) &&
 	    element_take(&change.elements, change.type, &element) &&
 	    change.elements.size <=
 	    type_encoding(change.type)->ops[change.op].extra_bytes_max;
