@@ -14,6 +14,7 @@
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/connect/sink.h"
+#include "frontend/kvctl/connect/crash_report.h"
 #include "frontend/kvctl/shard/local_shard.h"
 #include "replicator/bootstrap/own_data.h"
 
@@ -133,11 +134,15 @@ kvctl_cluster_status(const struct kvctl *kvctl)
 {
 	struct error err;
 	json_t *status = cluster_ask_status(kvctl, &err);
+	struct crash_record crash;
 	enum exit_code code;
 
 	if (status == NULL)
 		return kvctl_fail(&err);
 	code = cluster_takes_writes(status) ? EXIT_DONE : EXIT_REFUSED;
+	/* Raft stays healthy even if all stores die at an entry. */
+	if (crash_report_find(kvctl, &crash))
+		code = kvctl_say(EXIT_REFUSED, "%s", crash.report);
 	if (kvctl->is_json) {
 		output_json(status);
 		return code;

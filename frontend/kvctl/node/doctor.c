@@ -24,7 +24,7 @@
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
-#include "frontend/kvctl/node/crash_report.h"
+#include "frontend/kvctl/connect/crash_report.h"
 #include "frontend/kvctl/shard/local_shard.h"
 
 #define TEXT_BYTES_MAX 400

@@ -17,7 +17,7 @@
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/connect/sink.h"
 #include "frontend/kvctl/cli/time_text.h"
-#include "frontend/kvctl/node/crash_report.h"
+#include "frontend/kvctl/connect/crash_report.h"
 #include "frontend/kvctl/node/index_verbs.h"
 #include "frontend/kvctl/node/limit_verbs.h"
 

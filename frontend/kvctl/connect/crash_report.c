@@ -1,4 +1,4 @@
-#include "frontend/kvctl/node/crash_report.h"
+#include "frontend/kvctl/connect/crash_report.h"
 
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/connect/control.h"

@@ -1,8 +1,8 @@
 /*
  * crash_report - finds the report that storaged leaves in a crash loop.
  */
-#ifndef FRONTEND_KVCTL_NODE_CRASH_REPORT_H
-#define FRONTEND_KVCTL_NODE_CRASH_REPORT_H
+#ifndef FRONTEND_KVCTL_CONNECT_CRASH_REPORT_H
+#define FRONTEND_KVCTL_CONNECT_CRASH_REPORT_H
 
 #include <stdbool.h>
 
