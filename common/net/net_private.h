@@ -194,6 +194,9 @@ void sources_close(struct stream *stream);
 /* Returns true for a source of stream_shared.h. */
 bool source_is_shared(const struct stream_source *source);
 
+/* Returns true if the stream has no source of another kind. */
+bool sources_are_shared(const struct stream *stream);
+
 /* Drops the references of a closed stream to shared bytes. */
 void shared_sources_release(struct stream *stream);
 

@@ -232,6 +232,13 @@ stream_sweep(struct stream *stream, uint64_t now_ms)
 			stream_end(stream, STREAM_END_OURS);
 		return;
 	}
+	/*
+	 * A subscriber may read a large message much later, as Celery's client
+	 * does. The owner of the stream limits the memory of such messages.
+	 */
+	if (stream->state == STREAM_OPEN && stream->shared_bytes > 0 &&
+	    sources_are_shared(stream))
+		return;
 	if (stream_has_sources(stream)) {
 		if (stream_output_is_stalled(stream, options->stall_ms))
 			stream_end(stream, STREAM_END_STALLED);

@@ -124,6 +124,17 @@ source_is_shared(const struct stream_source *source)
 	return source->fill == fill_chunk;
 }
 
+bool
+sources_are_shared(const struct stream *stream)
+{
+	const struct stream_source *source;
+
+	STAILQ_FOREACH(source, &stream->sources, link)
+		if (!source_is_shared(source))
+			return false;
+	return true;
+}
+
 void
 shared_sources_release(struct stream *stream)
 {
