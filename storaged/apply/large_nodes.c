@@ -17,7 +17,10 @@
 /* Room for the edit that usually follows the lookup. */
 #define SPARE_BYTES 48u
 
-#define READS_PER_REPORT 16u
+#define READS_PER_REPORT 1024u
+
+/* Hashing or copying a part of this size takes longer than a report. */
+#define REPORTED_BYTES_MIN (64u << 10)
 
 #define PART_KEY_BYTES_MAX (KEY_MARK_BYTES_MAX + 1 + LARGE_KEY_BYTES_MAX)
 
@@ -143,13 +146,16 @@ look_up(const struct evaluation *evaluation, struct part_id part,
 {
 	const struct cell *cell = find_cached(evaluation->writes, part);
 
+	if (cell != NULL && LIKELY(evaluation->writes->range_count == 0))
+		*out = found_in(cell);
+	else if (look_up_by_key(evaluation, part, out, err) != STATUS_OK)
+		return err->code;
 	/* A batch can search the same loaded parts for a long time. */
-	if (++evaluation->writes->part_read_count % READS_PER_REPORT == 0 &&
+	if (UNLIKELY(
+		++evaluation->writes->part_read_count % READS_PER_REPORT == 0 ||
+		out->value.size >= REPORTED_BYTES_MIN) &&
 	    evaluation->store->report_progress != NULL)
 		evaluation->store->report_progress();
-	if (cell == NULL || UNLIKELY(evaluation->writes->range_count > 0))
-		return look_up_by_key(evaluation, part, out, err);
-	*out = found_in(cell);
 	return STATUS_OK;
 }
 

@@ -15,6 +15,7 @@
 #include "common/metrics/metrics.h"
 #include "common/os/progress.h"
 #include "common/shard/batch_sequences.h"
+#include "common/types/elements.h"
 #include "storaged/clock/store_clock.h"
 #include "storaged/commit/commit_state.h"
 #include "storaged/commit/crash_tracker.h"
@@ -226,6 +227,9 @@ put_placed_entry(
 	int database =
 	    key_space_database(apply_spaces(commit->apply), entry->key);
 
+	/* One command may rewrite hundreds of huge buckets. */
+	if (UNLIKELY(entry->value.size > ELEMENTS_BYTES_MAX))
+		progress_report_now();
 	if (database == ELEMENTS_DATABASE)
 		tree_add_part(commit->tree, entry, hash);
 	else
@@ -334,7 +338,7 @@ commit_create(const struct shard_config *config, struct tree *tree,
 	    .keep = store_keep,
 	    .look_ahead = store_look_ahead,
 	    .put_ahead = store_put_ahead,
-	    .report_progress = progress_report,
+	    .report_progress = progress_report_now,
 	    .put = store_put,
 	    .pass = store_pass,
 	    .delete_range = store_delete_range,

@@ -342,7 +342,7 @@ offline_store_open(struct data_folder *folder, const struct catalog *tables,
 	    .get = store_get,
 	    .find_from = store_find_from,
 	    .reserve = store_reserve,
-	    .report_progress = progress_report,
+	    .report_progress = progress_report_now,
 	    .put = store_put,
 	    .delete_range = store_delete_range,
 	};

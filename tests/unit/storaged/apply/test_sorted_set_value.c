@@ -259,10 +259,39 @@ a_member_that_its_leaf_lacks_is_refused(void)
 	buffer_deinit(&list);
 }
 
+static unsigned report_count;
+
+static void
+count_report(void)
+{
+	report_count++;
+}
+
+/* Otherwise the watchdog ends a command on a few dozen huge members. */
+static void
+each_large_part_reports_progress(void)
+{
+	static const uint8_t member[100000];
+
+	apply_fixture_init(&fixture, 1);
+	for (size_t i = 0; i < 8; i++) {
+		begin(ORDERED_PUT, 0, 0, 0);
+		add(slice_of(member, sizeof(member) - i), (int)i);
+		run();
+	}
+	fixture.map.store.report_progress = count_report;
+	begin(ORDERED_CUT, 0, 0, 5);
+	run();
+	CU_ASSERT_TRUE(report_count >= 6);
+	buffer_deinit(&list);
+	apply_fixture_deinit(&fixture);
+}
+
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
+	    SUITE_CASE(each_large_part_reports_progress),
 	    SUITE_CASE(a_set_is_what_a_plain_array_says),
 	    SUITE_CASE(a_member_that_its_leaf_lacks_is_refused),
 	};
