@@ -7,6 +7,7 @@
 #include "common/codec/append.h"
 #include "common/command/limits.h"
 #include "common/types/hash_fields.h"
+#include "common/types/members.h"
 #include "storaged/apply/bucket_resize.h"
 #include "storaged/apply/evaluate.h"
 #include "storaged/apply/large_nodes.h"
@@ -15,6 +16,9 @@
 
 /* A cut leaves room for more elements. Part of the format. */
 #define CUT_PIECE_BYTES (VALUE_BYTES_MAX / 2)
+
+/* A smaller bucket is not worth a second pass. Part of the format. */
+#define UNCHARGED_REMOVAL_BYTES_MIN (64u << 10)
 
 static struct part_id
 part_of(const struct bucket_change *change, uint32_t bucket)
@@ -239,6 +243,37 @@ is_overfull(
 	return size > VALUE_BYTES_MAX;
 }
 
+/*
+ * Returns the old bytes of a bucket that count as rewritten. An HDEL of a few
+ * huge values must not be refused for the size of those values.
+ */
+static size_t
+charged_bytes(
+    const struct bucket_change *change, struct slice old, struct slice mutation)
+{
+	struct element element;
+	struct members names;
+	struct packed rest;
+	size_t size = old.size;
+	uint32_t count = 0;
+	bool is_new;
+
+	if (LIKELY(size < UNCHARGED_REMOVAL_BYTES_MIN) ||
+	    !change->step->evaluation->has_v4_limits ||
+	    elements_mutation_op(mutation) != ELEMENTS_REMOVE)
+		return size;
+	for (rest = elements_named(mutation); packed_next(&rest, &element);)
+		count++;
+	members_init(&names, change->step->memory, count);
+	for (rest = elements_named(mutation); packed_next(&rest, &element);)
+		(void)members_add(&names, element.member, &is_new);
+	for (rest = large_buckets_open(change, old);
+	     packed_next(&rest, &element);)
+		if (members_find(&names, element.member) != MEMBER_NONE)
+			size -= element_size(rest.type, &element);
+	return size;
+}
+
 enum status
 large_buckets_change_one(struct bucket_change *change, uint32_t bucket,
     struct slice list, struct elements_edit *edit, enum group_result *result,
@@ -258,8 +293,9 @@ large_buckets_change_one(struct bucket_change *change, uint32_t bucket,
 		return STATUS_OK;
 	}
 	/* Like a split, a cut is not charged for the elements that it moves. */
-	*result = step_expand(
-	    step, elements_result_bytes_max(list, overflows ? 0 : old.size));
+	*result = step_expand(step,
+	    elements_result_bytes_max(
+		list, overflows ? 0 : charged_bytes(change, old, list)));
 	if (*result != GROUP_APPLIED)
 		return STATUS_OK;
 	if (elements_plan(list, change->large.type, old.size > 0 ? &old : NULL,

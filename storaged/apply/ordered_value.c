@@ -74,7 +74,7 @@ count_inserted(struct ordered *value, size_t size)
 	value->is_changed = true;
 	/* A MULTI of many new sorted sets would be charged twice its size. */
 	if (!ordered_counts_once(value) &&
-	    (value->was_large || !value->step->evaluation->is_apply_v4))
+	    (value->was_large || !value->step->evaluation->has_v4_limits))
 		ordered_expand(value, size);
 	return true;
 }
