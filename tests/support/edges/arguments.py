@@ -123,6 +123,14 @@ class Arguments:
         self.begin(shape, count)
         return self.expand(words, count)
 
+    def draw_half(self, words: list[str]) -> list:
+        """Returns a command on the first key, with over half the edge's size.
+        So any two such commands together exceed the edge."""
+        self.begin("parts", 1)
+        self.item_size = self.size_edge // 2 + 1
+        return [self.keys[0] if isinstance(word, Key) else word
+                for word in self.expand(words, 1)]
+
     def expand(self, words: list[str], count: int) -> list:
         if "[" in words:
             start, end = words.index("["), words.index("]")

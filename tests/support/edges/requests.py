@@ -103,7 +103,7 @@ class Generator:
             rules.append(self.chance.choice(FAMILIES["list"] + FAMILIES["set"]))
         self.chance.shuffle(rules)
         additions = [rule for rule in FAMILIES[family] if rule.adds_data]
-        plan = self.chance.choices(additions, k=4)
+        plan = self.chance.choices(additions, k=3)
         for rule in rules:
             plan += [rule, *self.chance.choices(
                 additions, k=self.chance.randrange(2))]
@@ -126,6 +126,12 @@ class Generator:
         While it is overdrawn, commands have small arguments."""
         plan = self.plan_rules(family)
         credit, income = budget // 2, budget // 2 // len(plan)
+        if self.arguments.shapes == ["large"]:
+            for _ in range(min(6, 2 * credit // self.arguments.size_edge)):
+                command = self.arguments.draw_half(
+                    FAMILIES[family][0].commands[0])
+                credit -= size_of(command)
+                yield Request("alone", [command])
         while plan:
             context = self.chance.choice(("alone", "alone", "multi", "lua"))
             length = 1 if context == "alone" else self.chance.randint(1, 4)

@@ -8,7 +8,8 @@ A rule is a command, or several that are joined by " & ". Its words:
     [ ... ]         repeated; # is the number of repetitions
 
 A rule that starts with "+" adds data. Those, and the rules that start with "*",
-are also repeated many times within one transaction.
+are also repeated many times within one transaction. An episode of large values
+first fills one key by the first rule of its family.
 """
 
 from typing import NamedTuple
