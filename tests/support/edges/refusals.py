@@ -40,12 +40,13 @@ REFUSALS = [(re.compile(pattern), names.split()) for pattern, names in (
     ("one batch may hold", "flushes batch"),
     ("nest|levels", "depth"),
     ("enough memory|can use at most .* keys", "script_memory"),
-    ("return or rewrite|writes rewrite", "bitop reply rewrite"),
+    ("return or rewrite|writes rewrite", "bitop reply rewrite shared_prefix"),
+    ("collection has no room", "shared_prefix element"),
     ("reply (would|is too)|result would|can be popped", "reply"),
     ("batch size limit|commands of a MULTI|JSON.MSET writes",
      "batch rewrite"),
     ("exceeds a limit",
-     "key element group_name value batch bitop reply rewrite"),
+     "key element group_name value batch bitop reply rewrite shared_prefix"),
     ("at most|size limit|must have 1 to", "index library"),
 )]
 
@@ -95,6 +96,16 @@ def depth_of(value: Any) -> int:
     return 1 + max(map(depth_of, children(value).values()), default=0)
 
 
+def has_shared_prefix(entry: tuple) -> bool:
+    """Whether members with one score, or fields with one deadline, share a
+    prefix of over 2 MiB."""
+    kind, value, _, details = entry
+    ranks = {b"zset": value, b"hash": details}.get(kind) or {}
+    starts = [(rank, member[:2 * MIB + 1]) for member, rank in ranks.items()
+              if len(member) > 2 * MIB]
+    return len(set(starts)) < len(starts)
+
+
 class Effects(NamedTuple):
     """What the request would have done."""
     reply_bytes: int
@@ -102,6 +113,7 @@ class Effects(NamedTuple):
     bitop_bytes: int
     # The larger of each key's sizes before and after the request.
     stored_bytes: dict[bytes, int]
+    keys_with_shared_prefix: set[bytes]
 
 
 class Demand:
@@ -120,16 +132,18 @@ class Demand:
         return next((name for name in limits_named_by(self.error)
                      if getattr(self, name)()), None)
 
-    def measure_keys(self, sizes: dict[bytes, int]) -> None:
+    def measure_keys(self, sizes: dict[bytes, int], sharing: set) -> None:
         for (_, key), entry in self.oracle.contents(self.prefix).items():
             sizes[key] = max(sizes.get(key, 0), size_of(entry[1], 2))
+            if has_shared_prefix(entry):
+                sharing.add(key)
 
     @functools.cached_property
     def effects(self) -> Effects:
-        oracle, stored = self.oracle, {}
+        oracle, stored, sharing = self.oracle, {}, set()
         replies, values, bitops = 0, [0], [0]
         with oracle.rolling_back(self.prefix):
-            self.measure_keys(stored)
+            self.measure_keys(stored, sharing)
             for command in self.commands:
                 name = command[0]
                 if re.match("FLUSH|FUNCTION|SWAPDB|FT", name):
@@ -144,8 +158,8 @@ class Demand:
                 elif name.startswith("JSON."):
                     values += [len(text_of(root)) + 1 for root in
                                oracle.read_documents(keys_of(command)).values()]
-            self.measure_keys(stored)
-        return Effects(replies, max(values), max(bitops), stored)
+            self.measure_keys(stored, sharing)
+        return Effects(replies, max(values), max(bitops), stored, sharing)
 
     def stored_bytes(self, *commands: list) -> int:
         keys = {key for command in commands for key in keys_of(command)}
@@ -219,6 +233,10 @@ class Demand:
             return False
         return sum(map(self.stored_bytes, self.commands)) > \
             STATED["BATCH_EXPANSION_BYTES_MAX"]
+
+    def shared_prefix(self) -> bool:
+        return any(key in self.effects.keys_with_shared_prefix
+                   for command in self.commands for key in keys_of(command))
 
     def script_memory(self) -> bool:
         stated = re.search(r"(\d+) MiB", str(self.error))
