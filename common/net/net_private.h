@@ -191,6 +191,9 @@ void sources_advance(struct stream *stream);
 
 void sources_close(struct stream *stream);
 
+/* Restarts the measurement of how fast a request arrives. */
+void stream_mark_rest(struct stream *stream, uint64_t now_ms);
+
 /* Returns true for a source of stream_shared.h. */
 bool source_is_shared(const struct stream_source *source);
 
