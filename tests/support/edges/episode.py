@@ -76,29 +76,47 @@ class Episode:
             assert_equal(subject, read_contents(
                 client, self.prefix, self.oracle.is_newer), self.expected)
 
-    def check_refusal(self, request: Request, error: RespError) -> None:
+    def check_limit(self, request: Request, error: RespError) -> str:
         demand = Demand(request, error, self.oracle, self.prefix)
         limit = demand.exceeded_limit()
         assert limit, "refused within the stated limits: %s\n%s" % (
             error, abridged(demand.effects))
         self.outcomes["refused: " + limit] += 1
-        if limit == "protocol":
+        return limit
+
+    def check_refusal(self, request: Request, error: RespError) -> None:
+        if self.check_limit(request, error) == "protocol":
             self.client.close()
             self.client = open_client(self.nodes[0], self.oracle.database)
         self.compare_contents("after a refusal")
+
+    def without_deep_edits(self, request: Request,
+                           replies: list) -> tuple[list, list]:
+        """Returns the other commands and their replies. A JSON edit that nests
+        too deeply fails alone, and the rest of its transaction is applied."""
+        assert len(replies) == len(request.commands), "replies are missing"
+        other_commands, other_replies = [], []
+        for command, reply in zip(request.commands, replies):
+            if len(replies) > 1 and limits_named_by(reply) == ["depth"]:
+                self.check_limit(request._replace(commands=[command]), reply)
+            else:
+                other_commands.append(command)
+                other_replies.append(reply)
+        return other_commands, other_replies
 
     def check_request(self, request: Request) -> None:
         context, commands = request
         self.history.append("%s %s" % (context, abridged(commands)))
         replies = request.send(self.client)
         self.history[-1] += "\n    -> " + abridged(replies)
+        if not isinstance(replies, RespError):
+            commands, replies = self.without_deep_edits(request, replies)
         # A transaction that writes nothing may have a refusal in its reply.
         error = replies if isinstance(replies, RespError) else next(
             filter(limits_named_by, replies), None)
         if error is not None:
             self.check_refusal(request, error)
             return
-        assert len(replies) == len(commands), "replies are missing"
         self.expected = None
         expected = self.oracle.apply_all(commands, replies)
         assert_equal("replies", list(map(comparable_reply, commands, replies)),
