@@ -99,6 +99,20 @@ record_backup(struct follow_schedule *schedule, const struct error *result)
 			: BACKUP_RETRY_MS_MAX);
 }
 
+/*
+ * The child cannot reach a record that is unstored, or was deleted. A record
+ * that has changed has the child's backup, or a later one of backup create.
+ */
+static void
+record_backup_time(struct follow_schedule *schedule, uint64_t made_s)
+{
+	struct backup_target *target = begin_record(schedule);
+
+	if (target->made_s == 0 || target->made_s == schedule->made_before_s)
+		target->made_s = made_s;
+	commit_record(schedule);
+}
+
 void
 follow_schedule_reap(struct follow_schedule *schedule)
 {
@@ -106,11 +120,8 @@ follow_schedule_reap(struct follow_schedule *schedule)
 
 	if (!follow_backup_reap(&schedule->child, &outcome))
 		return;
-	/* The child cannot reach a record that is unstored, or was deleted. */
-	if (outcome.current_s > 0) {
-		begin_record(schedule)->made_s = outcome.current_s;
-		commit_record(schedule);
-	}
+	if (outcome.current_s > 0)
+		record_backup_time(schedule, outcome.current_s);
 	record_backup(schedule, &outcome.backup);
 	/* A failed upload may have stored its index too. */
 	if (outcome.is_made || outcome.backup.code != STATUS_NOT_LEADER) {
@@ -243,6 +254,7 @@ follow_schedule_back_up(struct follow_schedule *schedule)
 	/* While there is no leader, one stale backup per interval is enough. */
 	schedule->job.refuses_stale =
 	    check->stale_s > 0 && !is_outdated(schedule, check->stale_s, now_s);
+	schedule->made_before_s = check->made_s;
 	if (follow_backup_start(&schedule->job, &schedule->child, &err) !=
 	    STATUS_OK)
 		record_backup(schedule, &err);

@@ -26,6 +26,7 @@ struct follow_schedule {
 	struct backup_target unstored; /* takes the results without a file */
 	struct follow_check check;
 	uint64_t full_check_ms; /* when the next is due */
+	uint64_t made_before_s; /* in the record, when the child started */
 	struct follow_activity checking, backup, repair, prune;
 };
 
