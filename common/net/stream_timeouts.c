@@ -15,8 +15,8 @@ stream_mark_rest(struct stream *stream, uint64_t now_ms)
 }
 
 /*
- * Whoever sends a byte now and then is never silent, and yet never done: so
- * progress is a request that was taken, or a fair part of one.
+ * A client that trickles bytes is never idle, but never finishes a request.
+ * So progress means a complete request, or a substantial part of one.
  */
 static bool
 rest_is_late(struct stream *stream, uint64_t now_ms)
