@@ -29,6 +29,7 @@ DOCUMENT_MARK = b"document number "
 # a transaction share at least 8 MiB, with the stored data that they rewrite.
 DELIVERY_BYTES_MIN, SHARED_DELIVERY_BYTES_MIN = 3 * MIB, 8 * MIB
 PENDING_ENTRY_BYTES = 64
+DELIVERIES = ("XREADGROUP", "XAUTOCLAIM")
 # Runs a command for each key with a prefix. "KEY" stands for the key.
 FOR_EACH_KEY = """
 redis.call('SELECT', ARGV[1])
@@ -65,6 +66,7 @@ class Oracle:
         self.indexes = Indexes()
         self.database = 0
         self.delivered_bytes = 0
+        self.delivery_count = 0
 
     def is_supported(self, command: list) -> bool:
         if self.is_newer or references.references_of(
@@ -149,10 +151,11 @@ class Oracle:
                                  "COUNT", 1)
             size = size_of([entries, following]) + len(entries) * (
                 PENDING_ENTRY_BYTES + 2 * size_of(command[2:4]))
-            self.delivered_bytes += size + self.ask(
+            share = size + self.ask(
                 "MEMORY", "USAGE", *keys_of(command), "SAMPLES", 0)
-            if size > DELIVERY_BYTES_MIN or \
-                    self.delivered_bytes > SHARED_DELIVERY_BYTES_MIN:
+            self.delivered_bytes += share
+            total = max(self.delivered_bytes, share * self.delivery_count)
+            if size > DELIVERY_BYTES_MIN or total > SHARED_DELIVERY_BYTES_MIN:
                 command, at = command.copy(), command.index("COUNT") + 1
                 command[at] = min(command[at], len(entries) +
                                   (len(reply[2]) if is_claim else 0))
@@ -175,7 +178,7 @@ class Oracle:
         if node_reply and not isinstance(node_reply, RespError):
             if name == "SPOP":
                 return self.pop_same_members(command, node_reply)
-            if name in ("XREADGROUP", "XAUTOCLAIM"):
+            if name in DELIVERIES:
                 return self.deliver_same_count(command, node_reply)
         if name.startswith("FLUSH"):
             self.indexes.flush(
@@ -184,4 +187,6 @@ class Oracle:
 
     def apply_all(self, commands: list[list], node_replies: list) -> list:
         self.delivered_bytes = 0
+        self.delivery_count = sum(
+            command[0] in DELIVERIES for command in commands)
         return list(map(self.apply, commands, node_replies))
