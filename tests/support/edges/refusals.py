@@ -80,9 +80,12 @@ def element_sizes(command: list) -> list[int]:
     return sizes if re.match("[HL]|RPUSH|S(ADD|REM|M)", name) else []
 
 
-def string_ends(command: list) -> Iterator[int]:
-    """Yields the sizes that a string needs for the command's offsets."""
-    if command[0] == "SETRANGE":
+def needed_sizes(command: list) -> Iterator[int]:
+    """Yields the sizes that a value needs for the command's offsets or items,
+    which are checked even if the key is absent."""
+    if command[0] in ("JSON.ARRAPPEND", "JSON.ARRINSERT"):
+        yield size_of(command[3:], 1)
+    elif command[0] == "SETRANGE":
         yield command[2] + len(command[3])
     elif command[0] == "SETBIT":
         yield command[2] // 8 + 1
@@ -187,7 +190,7 @@ class Demand:
         limit = STATED["VALUE_BYTES_MAX"]
         return any(
             size > limit for command in self.commands if command[0] != "RESTORE"
-            for size in (*map(size_of, command), *string_ends(command))
+            for size in (*map(size_of, command), *needed_sizes(command))
         ) or self.effects.longest_value > limit
 
     def element(self) -> bool:
