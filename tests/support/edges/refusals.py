@@ -85,6 +85,8 @@ def needed_sizes(command: list) -> Iterator[int]:
     which are checked even if the key is absent."""
     if command[0] in ("JSON.ARRAPPEND", "JSON.ARRINSERT"):
         yield size_of(command[3:], 1)
+    elif command[0].startswith("JSON."):
+        yield max(size_of(word, 1) for word in command)
     elif command[0] == "SETRANGE":
         yield command[2] + len(command[3])
     elif command[0] == "SETBIT":
