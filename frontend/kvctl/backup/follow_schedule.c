@@ -129,6 +129,7 @@ follow_schedule_reap(struct follow_schedule *schedule)
 		schedule->checking.retry_ms = 0;
 	}
 	if (outcome.is_made) {
+		schedule->is_repairing = false;
 		record_step(schedule, BACKUP_STEP_PRUNE, &outcome.prune);
 		(void)follow_activity_record(
 		    &schedule->prune, outcome.prune.code, &outcome.prune);
@@ -222,6 +223,9 @@ is_backup_due(const struct follow_schedule *schedule, uint64_t now_s)
 		return false;
 	if (check->loss.code != STATUS_OK)
 		return follow_activity_may_try(&schedule->repair);
+	/* A failed backup may have replaced the lost object, yet alerts. */
+	if (schedule->is_repairing)
+		return true;
 	return (gap_s > check->backup_s && gap_s <= now_s) ||
 	    is_outdated(schedule, check->backup_s, now_s);
 }
@@ -254,6 +258,7 @@ follow_schedule_back_up(struct follow_schedule *schedule)
 	/* While there is no leader, one stale backup per interval is enough. */
 	schedule->job.refuses_stale =
 	    check->stale_s > 0 && !is_outdated(schedule, check->stale_s, now_s);
+	schedule->is_repairing |= check->loss.code != STATUS_OK;
 	schedule->made_before_s = check->made_s;
 	if (follow_backup_start(&schedule->job, &schedule->child, &err) !=
 	    STATUS_OK)

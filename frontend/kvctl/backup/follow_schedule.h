@@ -27,6 +27,7 @@ struct follow_schedule {
 	struct follow_check check;
 	uint64_t full_check_ms; /* when the next is due */
 	uint64_t made_before_s; /* in the record, when the child started */
+	bool is_repairing; /* a backup for a loss has not yet succeeded */
 	struct follow_activity checking, backup, repair, prune;
 };
 
