@@ -37,7 +37,9 @@ class CrashLoopCase(NodeCase):
 
     def kvctl(self, *words: Node | str, code: int = 0) -> str:
         """Runs the kvctl that has the fault. Returns stdout and stderr."""
-        done = kvctl(*words, program=self.programs + "/kvctl")
+        # A storaged in a crash loop may never reply.
+        done = kvctl(*words, program=self.programs + "/kvctl",
+                     meets_silence=code != 0)
         self.assertEqual(done.returncode, code, done)
         return done.stdout + done.stderr
 

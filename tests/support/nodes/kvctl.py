@@ -17,17 +17,19 @@ def stretch_timeouts(variables: dict[str, str]) -> dict[str, str]:
 
 
 def kvctl(*words: Node | str, program: str = KVCTL, wait: int | None = None,
+          meets_silence: bool = False,
           **options: Any) -> subprocess.CompletedProcess:
     """A node before the words stands for its --data-dir. `wait` is --timeout,
     in seconds. `options` are those of subprocess.run(). kvctl's fixed timeouts
-    are stretched like a node's."""
+    are stretched like a node's, unless it `meets_silence`."""
     if words and isinstance(words[0], Node):
         node = words[0]
         words = (*words[1:], "--data-dir", node.inside(node.data))
     if wait is not None:
         words = (*words, "--timeout", "%ds" % wait)
     options = {"text": True, "timeout": 4 * PATIENCE, **options}
-    options["env"] = stretch_timeouts(options.get("env", dict(os.environ)))
+    if not meets_silence:
+        options["env"] = stretch_timeouts(options.get("env", dict(os.environ)))
     return subprocess.run([program, *words], capture_output=True, **options)
 
 
