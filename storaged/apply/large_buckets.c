@@ -20,6 +20,13 @@
 /* A smaller bucket is not worth a second pass. Part of the format. */
 #define UNCHARGED_REMOVAL_BYTES_MIN (64u << 10)
 
+/*
+ * The charge for a bucket that is searched but not copied: a fixed size, and a
+ * share of its own. That bounds the time. Part of the format.
+ */
+#define SEARCH_BYTES 1024u
+#define SEARCH_SHARE 64u
+
 static struct part_id
 part_of(const struct bucket_change *change, uint32_t bucket)
 {
@@ -272,6 +279,28 @@ charged_bytes(
 		if (members_find(&names, element.member) != MEMBER_NONE)
 			size -= element_size(rest.type, &element);
 	return size;
+}
+
+size_t
+large_buckets_edit_cost(const struct bucket_change *change, uint32_t bucket,
+    struct slice old, const struct inline_value *value)
+{
+	const struct evaluation *evaluation = change->step->evaluation;
+	size_t size = value != NULL ? inline_value_size(value) : old.size;
+	size_t uncopied =
+	    SEARCH_BYTES + size / SEARCH_SHARE + u64_excess(size, old.size);
+
+	if (LIKELY(size <= uncopied) || !evaluation->has_v4_limits)
+		return size;
+	if (value == NULL)
+		return uncopied;
+	/* Each change of the header's length is a copy, and it can alternate. */
+	if (size - row_edit_size(value->edit) <
+	    old.size - value->edit->row.size)
+		return size;
+	return large_part_is_group_copy(evaluation, part_of(change, bucket))
+	    ? uncopied
+	    : size;
 }
 
 enum status

@@ -88,6 +88,14 @@ void large_buckets_write(struct bucket_change *change, uint32_t bucket,
 void large_buckets_edit(struct bucket_change *change, uint32_t bucket,
     const struct inline_value *value);
 
+/*
+ * Returns the bytes that count as rewritten if a bucket gets this value, or
+ * with NULL stays `old`. The many mutations of a long HEXPIRE pay only once for
+ * a huge neighbour.
+ */
+size_t large_buckets_edit_cost(const struct bucket_change *change,
+    uint32_t bucket, struct slice old, const struct inline_value *value);
+
 /* Writes the elements to new buckets, which are in the range of hashes. */
 void large_buckets_distribute(struct bucket_change *change, struct packed value,
     uint64_t start, uint64_t end);

@@ -249,6 +249,19 @@ needs_copy(const struct write_set *set, const struct cell *cell)
 		cell->state.write < set->transaction.count);
 }
 
+bool
+large_part_is_group_copy(
+    const struct evaluation *evaluation, struct part_id part)
+{
+	const struct write_set *set = evaluation->writes;
+	uint8_t bytes[PART_KEY_BYTES_MAX];
+	const struct apply_key key = key_of(evaluation, part, bytes);
+	const struct cell *cell = cell_find(set, key.key, key.hash);
+
+	return cell != NULL && !needs_copy(set, cell) &&
+	    cell->state.write >= set->group.count;
+}
+
 static inline struct slice
 edit_cell(const struct step *step, struct cell *cell, enum value_type type,
     struct row_header header, const struct row_edit *edit)

@@ -45,6 +45,10 @@ void large_parts_load(const struct evaluation *evaluation,
 struct slice
 large_part_peek(const struct evaluation *evaluation, struct part_id part);
 
+/* Returns true if this group has written the part, and may edit it in place. */
+bool large_part_is_group_copy(
+    const struct evaluation *evaluation, struct part_id part);
+
 /* `edit` is of the row that large_part_read() has returned. */
 void large_part_edit(const struct step *step, struct part_id part,
     enum value_type type, struct row_header header,

@@ -226,13 +226,8 @@ edit_states(struct hash *hash, struct slice value,
 		    field_edit_apply(&hash->edit, &requests[i], state);
 		states->is_changed |= state->is_changed;
 	}
-	if (hash->result != GROUP_APPLIED)
-		return;
-	if (states->is_changed)
+	if (hash->result == GROUP_APPLIED && states->is_changed)
 		encode_states(hash, states);
-	hash->result = step_expand(hash->step,
-	    states->is_changed ? inline_value_size(&states->value)
-			       : value.size);
 }
 
 /* Large hashes */
@@ -280,6 +275,10 @@ edit_bucket(struct hash *hash, struct field_request *requests, uint32_t count,
 	    STATUS_OK)
 		return err->code;
 	edit_states(hash, old, requests, count, &states);
+	if (hash->result == GROUP_APPLIED)
+		hash->result = step_expand(hash->step,
+		    large_buckets_edit_cost(&hash->buckets, requests->bucket,
+			old, states.is_changed ? &states.value : NULL));
 	if (hash->result != GROUP_APPLIED || !states.is_changed)
 		return STATUS_OK;
 	if (inline_value_size(&states.value) <= VALUE_BYTES_MAX ||
@@ -421,6 +420,10 @@ change_inline(struct hash *hash, struct error *err)
 	struct field_states states = {0};
 
 	edit_states(hash, hash->value, requests, count, &states);
+	if (hash->result == GROUP_APPLIED)
+		hash->result = step_expand(step,
+		    states.is_changed ? inline_value_size(&states.value)
+				      : hash->value.size);
 	if (hash->result != GROUP_APPLIED)
 		return STATUS_OK;
 	field_edit_reply(&hash->edit, requests, count);

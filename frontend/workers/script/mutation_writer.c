@@ -23,7 +23,7 @@ add_command(struct mutation_writer *writer, struct slice mutation)
 {
 	writer->command.value = mutation;
 	writer->command.delta = elements_rules(mutation);
-	/* HEXPIRE can add a deadline to a field of the full size. */
+	/* Without APPLY_V4, HINCRBY can lengthen a field of the full size. */
 	writer->has_oversized_element |= !elements_fit(mutation);
 	writer->has_room = writer->has_room && !writer->has_oversized_element &&
 	    batch_builder_add(writer->out, &writer->command);
