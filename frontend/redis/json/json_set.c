@@ -59,7 +59,7 @@ take_item(struct json_call *json, uint32_t key_index)
 	    json_take_value(json, key_index + ITEM_VALUE);
 }
 
-/* Builds the new value. Replies null if the item changes nothing. */
+/* Builds the new value. It stays empty if the item changes nothing. */
 static bool
 assign(struct json_call *json, const struct assignment *assignment,
     struct json_write *write)
@@ -69,7 +69,7 @@ assign(struct json_call *json, const struct assignment *assignment,
 	bool may_add = assignment->condition != COMMAND_IF_PRESENT;
 
 	if (!json->is_found && !may_add)
-		return json_reply_null(json);
+		return true;
 	if (!json->is_found && json->path.segments != NULL)
 		return json_reject(
 		    json, "ERR new objects must be created at the root");
@@ -81,9 +81,7 @@ assign(struct json_call *json, const struct assignment *assignment,
 	if (assignment->condition != COMMAND_IF_ABSENT &&
 	    !json_write_edit(write, json, &edit))
 		return false;
-	if (write->match_count == 0 && may_add && !add_member(json, write))
-		return false;
-	return buffer_size(&write->value) > 0 || json_reply_null(json);
+	return write->match_count > 0 || !may_add || add_member(json, write);
 }
 
 static enum answer
@@ -92,7 +90,8 @@ run_assignment(struct json_call *json, const struct assignment *assignment)
 	struct json_write write = {0};
 
 	if (take_item(json, 1) && json_look_up(json, 1) &&
-	    assign(json, assignment, &write)) {
+	    assign(json, assignment, &write) &&
+	    (buffer_size(&write.value) > 0 || json_reply_null(json))) {
 		const struct command command =
 		    json_write_command(json->call, 1, &write.value);
 
@@ -238,6 +237,18 @@ apply_draft(
 	return fits;
 }
 
+/* Clients ignore JSON.SET's null, which would hide that no item was stored. */
+static bool
+reject_unmatched(struct json_call *json, uint32_t index)
+{
+	struct error err;
+
+	(void)error_set(&err, STATUS_INVALID,
+	    "not applied: the path of item %u matches nothing",
+	    index / ITEM_ARGUMENTS + 1);
+	return json_fail(json, &err);
+}
+
 static bool
 apply_item(struct json_call *json, uint32_t index, struct document_draft *draft,
     struct buffer *value)
@@ -254,7 +265,8 @@ apply_item(struct json_call *json, uint32_t index, struct document_draft *draft,
 		return !document_draft_is_full(draft) ||
 		    apply_draft(json, draft, value);
 	is_applied = apply_draft(json, draft, value) &&
-	    assign(json, &assignment, &write);
+	    assign(json, &assignment, &write) &&
+	    (buffer_size(&write.value) > 0 || reject_unmatched(json, index));
 	if (is_applied)
 		continue_with(json, &write.value, value);
 	json_write_deinit(&write);

@@ -204,11 +204,10 @@ class Documents:
         return OK
 
     def json_mset(self, *words: str) -> Any:
-        before = dict(self.roots)
         for first in range(0, len(words), 3):
             if self.json_set(*words[first:first + 3]) is None:
-                self.roots = before
-                return None
+                raise RespError("ERR not applied: the path of item %d matches "
+                                "nothing" % (first // 3 + 1))
         return OK
 
     def json_merge(self, key: str, path: Path, text: str) -> Any:
