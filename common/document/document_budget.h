@@ -21,6 +21,8 @@ struct document_budget {
 	int64_t steps;
 	/* A signal handler exhausts the budget by this flag. May be NULL. */
 	const volatile sig_atomic_t *is_stopped;
+	/* Set if a pattern of `=~` has ended the work, as in "is not valid". */
+	const char *regex_problem;
 };
 
 static inline bool

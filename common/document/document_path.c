@@ -19,6 +19,7 @@ struct parser {
 	unsigned nesting;
 	struct arena *memory;
 	struct error *err;
+	struct document_path *path;
 };
 
 static bool parse_segments(struct parser *parser, struct path_segment **link);
@@ -89,8 +90,8 @@ peek_word(struct parser *parser, const char *symbols)
 static bool
 fail_at_token(struct parser *parser, const char *reason)
 {
-	static const char *const operators[] = {"=~", "+", "-", "*", "/", "%",
-	    "~", "in", "nin", "subsetof", "anyof", "noneof", "sizeof", "size",
+	static const char *const operators[] = {"+", "-", "*", "/", "%", "~",
+	    "in", "nin", "subsetof", "anyof", "noneof", "sizeof", "size",
 	    "empty", NULL};
 	struct slice word = peek_word(parser, "");
 
@@ -316,6 +317,11 @@ parse_comparison(struct parser *parser, struct path_test *out)
 		out->is_negated = operators[i].is_negated;
 		return parse_operand(parser, &out->right);
 	}
+	if (take(parser, "=~")) {
+		out->kind = PATH_MATCHES;
+		parser->path->has_regex = true;
+		return parse_operand(parser, &out->right);
+	}
 	out->kind = PATH_EXISTS;
 	/* Every literal exists, but `false` fails as a test. */
 	out->is_negated =
@@ -382,7 +388,7 @@ enum status
 document_path_parse(struct slice text, struct arena *memory,
     struct document_path *out, struct error *err)
 {
-	struct parser parser = {text, text, 0, memory, err};
+	struct parser parser = {text, text, 0, memory, err, out};
 
 	/* A legacy path can begin with a name such as $ref. */
 	*out = (struct document_path){.is_legacy = text.size == 0 ||

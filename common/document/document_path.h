@@ -57,6 +57,7 @@ enum path_test_kind {
 	PATH_AND,
 	PATH_EXISTS,
 	PATH_COMPARES,
+	PATH_MATCHES, /* `=~` */
 };
 
 struct path_test {
@@ -72,6 +73,7 @@ struct path_test {
 struct document_path {
 	struct path_segment *segments; /* NULL for the root */
 	bool is_legacy;
+	bool has_regex;
 	/* Shared by many paths on one document, if the caller sets it. */
 	struct document_index *index;
 };

@@ -2,6 +2,7 @@
 
 #include "common/document/document_compare.h"
 #include "common/document/document_index.h"
+#include "common/document/document_regex.h"
 
 #define CONSTANTS_MAX 16U
 
@@ -26,6 +27,7 @@ struct walk {
 	void *context;
 	struct document_index *index;
 	bool is_index_shared; /* with other paths */
+	struct document_regex *regex; /* NULL unless the path has `=~` */
 };
 
 /* A comparison holds if it does for any pair of its operands' values. */
@@ -106,6 +108,9 @@ visit_right(void *context, const struct document_match *match)
 
 	if (!document_spend(budget, left.size + match->value.size))
 		return false;
+	if (comparison->test->kind == PATH_MATCHES)
+		return !document_regex_matches(
+		    comparison->walk->regex, left, match->value);
 	if (orders == DOCUMENT_EQUAL &&
 	    (document_kind(left) & DOCUMENT_CONTAINER) != 0)
 		return !document_equal(left, match->value, budget);
@@ -277,11 +282,13 @@ document_select(struct slice document, const struct document_path *path,
 	struct document_index own = {0};
 	const struct walk walk = {{document, document.data, 0}, budget,
 	    &constants, visit, context,
-	    path->index != NULL ? path->index : &own, path->index != NULL};
+	    path->index != NULL ? path->index : &own, path->index != NULL,
+	    path->has_regex ? document_regex_create(budget) : NULL};
 
 	if (document.size > 0)
 		(void)follow(&walk, path->segments, &walk.root);
 	document_index_deinit(&own);
+	document_regex_close(walk.regex);
 }
 
 static bool

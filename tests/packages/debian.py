@@ -84,7 +84,8 @@ def build(release):
         apt-get install -y -qq build-essential debhelper libevent-dev \\
             libhttp-parser-dev libjansson-dev liblua5.1-0-dev liblz4-dev \\
             libnng-dev $raft libssl-dev libxxhash-dev libyaml-dev \\
-            libzstd-dev libexpat1-dev libstemmer-dev libutf8proc-dev
+            libzstd-dev libexpat1-dev libstemmer-dev libutf8proc-dev \\
+            libpcre2-dev
         """)
     shell("rm -rf %s/src; packaging/deb/source.sh %s/src/kvstore" %
           (root, root), cwd=TREE)

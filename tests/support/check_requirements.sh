@@ -8,10 +8,10 @@ missing=
 optional=
 unchecked=
 
-need_header() { # DESCRIPTION HEADER [CONDITION]
+need_header() { # DESCRIPTION HEADER [CONDITION [FLAG]]
 	command -v "${compiler%% *}" >/dev/null &&
 		printf '#include <%s>\n#if !(%s)\n#error\n#endif\n' "$2" "${3:-1}" |
-		$compiler ${CPPFLAGS:-} ${CFLAGS:-} -E -x c - >/dev/null 2>&1 ||
+		$compiler ${CPPFLAGS:-} ${CFLAGS:-} ${4:-} -E -x c - >/dev/null 2>&1 ||
 		missing="$missing
   $1 (<$2>)"
 }
@@ -55,6 +55,10 @@ for package; do
 	libexpat1-dev) need_header "expat 2" expat.h ;;
 	libstemmer-dev) need_header "Snowball's libstemmer 2.2" libstemmer.h ;;
 	libutf8proc-dev) need_header "utf8proc 2" utf8proc.h ;;
+	libpcre2-dev)
+		need_header "PCRE2 10.30 or later" pcre2.h 'PCRE2_MINOR >= 30' \
+		    -DPCRE2_CODE_UNIT_WIDTH=8
+		;;
 	libjansson-dev)
 		need_header "jansson 2.13 or later" jansson.h \
 		    'JANSSON_VERSION_HEX >= 0x020d00'

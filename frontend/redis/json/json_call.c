@@ -37,7 +37,7 @@ json_begin(struct json_call *json, struct resp_call *call)
 
 	*json = (struct json_call){.call = call,
 	    .budget = {call->may_move ? FRONTEND_STEPS_MAX : STEPS_MAX,
-		call->staging != NULL ? call->staging->is_stopped : NULL},
+		call->staging != NULL ? call->staging->is_stopped : NULL, NULL},
 	    .steps_max = STEPS_MAX,
 	    .reply = {.out = call->out,
 		.size_max = mark +
@@ -92,6 +92,9 @@ json_end(struct json_call *json)
 		return resp_refuse_limit(call,
 		    "ERR the reply would have over %zu bytes",
 		    json->reply.size_max - json->mark);
+	if (json->budget.regex_problem != NULL)
+		return resp_refuse_limit(call, "ERR the regular expression %s",
+		    json->budget.regex_problem);
 	if (json->budget.steps >= 0)
 		return resp_refuse_limit(call,
 		    "ERR the command takes too much time (scripts.timeout)");

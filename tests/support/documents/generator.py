@@ -142,6 +142,10 @@ class Generator:
         path, value = self.operand("@", current)
         if self.maybe(0.15):
             return path, ("exists", path)
+        if isinstance(value, str) and self.maybe(2 * self.dialect_share):
+            pattern = self.pick(("", "^", ".", "(?i)^A|", "[^a-c]+")) + \
+                re.escape(value[self.pick((0, 1)):][:2])
+            return f"{path} =~ {self.quote(pattern)}", ("=~", path, pattern)
         if self.maybe(0.15):
             text = value = self.operand(
                 *self.pick((("@", current), ("$", root))))[0]

@@ -7,6 +7,7 @@ A step is ("names", [name]), ("indexes", [index]), ("slice", slice),
 """
 
 import operator
+import re
 from collections.abc import Iterable
 from typing import Any
 
@@ -64,6 +65,9 @@ def holds(condition: tuple, current: Any, root: Any) -> bool:
     if sign == "exists":
         return bool(sides[0])
     pairs = [(left, right) for left in sides[0] for right in sides[1]]
+    if sign == "=~":
+        return any(isinstance(left, str) and re.search(right, left)
+                   for left, right in pairs)
     if sign in ORDERS:
         return any(are_ordered(sign, *pair) for pair in pairs)
     return any(are_equal(*pair) for pair in pairs) == (sign == "==")

@@ -86,8 +86,8 @@ errors_name_the_offset_and_the_feature(void)
 	expect("", "$['a\\']", "offset 2: the string has no closing quote");
 	expect("", "-$.a", "offset 0: arithmetic is not supported");
 	expect("", "$[::0]", "offset 5: the step must be positive");
-	expect("", "$[?(@ =~ 'a')]",
-	    "offset 6: the operator '=~' is not supported");
+	expect("", "$[?(@ nin $.a)]",
+	    "offset 6: the operator 'nin' is not supported");
 	expect("", "$[?(@ in $.a)]",
 	    "offset 6: the operator 'in' is not supported");
 	expect("", "$.a.length()",
