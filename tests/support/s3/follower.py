@@ -15,7 +15,7 @@ import unittest
 
 from support.clients.resp_client import RespClient, RespError
 from support.nodes.kvctl import kvctl
-from support.nodes.node import KVCTL, PATIENCE, Node, die_with_parent
+from support.nodes.node import KVCTL, PATIENCE, Node
 from support.s3.bucket import SECRET_KEY, Bucket
 
 KEYS = 2000
@@ -167,7 +167,7 @@ class Follower:
                  "--data-dir", self.node.data, *self.options],
                 stdout=log, stderr=log,
                 env=self.bucket.environment(**self.variables),
-                preexec_fn=die_with_parent)
+                preexec_fn=self.node.prepare)
 
     def kill(self) -> None:
         self.process.kill()
@@ -197,8 +197,8 @@ class Follower:
 
     def note(self, name: str) -> int:
         """Returns a time that is noted in the data directory, or 0."""
-        with contextlib.suppress(FileNotFoundError), \
-                open(os.path.join(self.node.data, name)) as file:
+        path = self.node.inside(os.path.join(self.node.data, name))
+        with contextlib.suppress(FileNotFoundError), open(path) as file:
             return int(file.read() or 0)
         return 0
 
@@ -245,7 +245,8 @@ class Follower:
                        for key in self.archive_objects()})
 
     def spooled_segments(self) -> list[str]:
-        return [name for _, _, names in os.walk(spool(self.node))
+        directory = self.node.inside(spool(self.node))
+        return [name for _, _, names in os.walk(directory)
                 for name in names if name.endswith(".log")]
 
 
@@ -254,8 +255,8 @@ def spool(node: Node) -> str:
 
 
 def start_node(test: unittest.TestCase, settings: str = SMALL,
-               **variables: str) -> Node:
+               mounts: dict[str, int] | None = None, **variables: str) -> Node:
     """Starts a node whose archive is on its data disk."""
-    node = Node(test, settings)
+    node = Node(test, settings, mounts=mounts)
     node.variables.update(KVSTORE_BACKUP_ARCHIVE=spool(node), **variables)
     return node.start()
