@@ -215,3 +215,14 @@ cluster_quorum_size(const struct config *config)
 			  &size, &err) == STATUS_OK);
 	return size;
 }
+
+void
+cluster_peers(const struct config *config, const char *self, struct peers *out)
+{
+	struct error err;
+
+	*out = (struct peers){0};
+	if (!config_is(config, CONFIG_PEERS, "none"))
+		CHECK(peers_parse(config_text(config, CONFIG_PEERS), self, out,
+			  &err) == STATUS_OK);
+}

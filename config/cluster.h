@@ -18,6 +18,7 @@
 #define CLUSTER_NODE_ID_BYTES 65
 
 struct config;
+struct peers;
 
 bool cluster_is_wanted(const struct config *config);
 
@@ -30,5 +31,9 @@ cluster_check(const struct config *config, struct error *err) MUST_CHECK;
 
 /* Of settings that were checked: 0 is the majority. */
 uint64_t cluster_quorum_size(const struct config *config);
+
+/* Lists the peers of the node `self`, from settings that were checked. */
+void
+cluster_peers(const struct config *config, const char *self, struct peers *out);
 
 #endif

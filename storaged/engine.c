@@ -289,7 +289,7 @@ publish_write_state(struct engine *engine)
 
 	if (!tree_is_live(engine->tree))
 		state = CONTROL_WRITES_DOWN;
-	else if (space == SPACE_HARD ||
+	else if (space == SPACE_HARD || engine->config.options.is_read_only ||
 	    scheduler_lacks_memory(engine->scheduler) ||
 	    admission_refuses(&load))
 		state = CONTROL_WRITES_READ_ONLY;

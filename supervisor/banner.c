@@ -4,7 +4,10 @@
 #include <string.h>
 
 #include "common/base/version.h"
+#include "common/store/store_layout.h"
+#include "common/store/store_mark.h"
 #include "config/config.h"
+#include "config/peers.h"
 #include "supervisor/data_directory.h"
 #include "supervisor/node.h"
 
@@ -102,6 +105,37 @@ listens_on_network(const struct supervisor *supervisor)
 	return false;
 }
 
+/* Appends the commands that give cluster.quorum_size its voters. */
+static void
+append_growth_steps(struct buffer *out, const struct supervisor *supervisor)
+{
+	const struct config *config = attempt_config(supervisor);
+	const char *data = data_directory_path(supervisor->data);
+	unsigned quorum_size = (unsigned)cluster_quorum_size(config);
+	struct slice folder = program_folder(supervisor);
+	bool is_alone = supervisor->standing == PLAN_ALONE;
+	char self[CLUSTER_NODE_ID_BYTES];
+	struct peers peers;
+
+	if (quorum_size <= 1 ||
+	    (!is_alone && !store_has(data, STORE_GROWING_NAME)))
+		return;
+	buffer_printf(out,
+	    "Writes are refused until the cluster has %u voters "
+	    "(quorum_size). Start the peers, and run:\n",
+	    quorum_size);
+	if (is_alone)
+		buffer_printf(out, "  %.*skvctl cluster found --data-dir %s\n",
+		    (int)folder.size, (const char *)folder.data, data);
+	cluster_node_id(config, self);
+	cluster_peers(config, self, &peers);
+	for (size_t i = 0; i < peers.count; i++)
+		buffer_printf(out,
+		    "  %.*skvctl cluster add %s --voter --data-dir %s\n",
+		    (int)folder.size, (const char *)folder.data,
+		    peers.peers[i].name, data);
+}
+
 /* Appends what may keep a client from writing. */
 static void
 append_conditions(struct buffer *out, const struct supervisor *supervisor)
@@ -112,6 +146,7 @@ append_conditions(struct buffer *out, const struct supervisor *supervisor)
 		buffer_printf(out,
 		    "Writes need a quorum of the cluster: see kvctl cluster "
 		    "status.\n");
+	append_growth_steps(out, supervisor);
 	if (config_is(config, CONFIG_SHARDS_ENABLED, "yes"))
 		buffer_printf(out,
 		    "Keys need a shard that owns their slot: see kvctl shard "

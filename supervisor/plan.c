@@ -13,6 +13,7 @@
 #include "config/cluster.h"
 #include "config/config.h"
 #include "config/peers.h"
+#include "config/quorum_refusal.h"
 #include "config/size_limits.h"
 #include "supervisor/plan_addresses.h"
 
@@ -343,6 +344,21 @@ add_size_limits(struct draft *draft)
 	buffer_deinit(&list);
 }
 
+/* A standalone store keeps one copy, which is less than such a quorum. */
+static void
+add_write_refusal(struct draft *draft)
+{
+	uint64_t quorum_size = cluster_quorum_size(draft->config);
+	struct error refusal;
+	struct peers peers;
+
+	if (is_replicated(draft) || quorum_size <= 1)
+		return;
+	cluster_peers(draft->config, draft->facts->node_id, &peers);
+	quorum_refusal_set(quorum_size, 0, &peers, &refusal);
+	settings_add(draft->settings, "write_refusal", "%s", refusal.text);
+}
+
 static void
 add_storaged(struct draft *draft)
 {
@@ -368,6 +384,7 @@ add_storaged(struct draft *draft)
 	add_number(draft, "disk_soft_bytes", CONFIG_DISK_SOFT_LIMIT);
 	add_number(draft, "disk_hard_bytes", CONFIG_DISK_HARD_LIMIT);
 	add_number(draft, "disk_reserve_bytes", CONFIG_DISK_RESERVE);
+	add_write_refusal(draft);
 	add_size_limits(draft);
 	add_backlog(draft);
 }
@@ -376,14 +393,10 @@ add_storaged(struct draft *draft)
 static void
 add_peers(struct draft *draft)
 {
-	const char *text = config_text(draft->config, CONFIG_PEERS);
 	struct buffer list = {0};
-	struct peers peers = {0};
-	struct error err;
+	struct peers peers;
 
-	if (!is(draft, CONFIG_PEERS, "none"))
-		CHECK(peers_parse(text, draft->facts->node_id, &peers, &err) ==
-		    STATUS_OK);
+	cluster_peers(draft->config, draft->facts->node_id, &peers);
 	peers_print(&peers, &list);
 	buffer_append_byte(&list, '\0');
 	settings_add(draft->settings, "peers", "%s", (char *)list.data);

@@ -24,6 +24,7 @@
 #define REPLICA_FILE_NAME "replica" /* of a node that may be in a cluster */
 /* If this file exists, the node is turned into a one-node cluster. */
 #define STORE_BOOTSTRAP_NAME "founding"
+#define STORE_GROWING_NAME "growing" /* replicator/FORMAT.md */
 #define STORE_LOG_JOURNAL "log/journal" /* of a node in a cluster */
 #define STORE_OUTGOING "outgoing" /* checkpoints that others copy */
 #define STORE_INCOMING "incoming" /* a copy that is to be taken over */

@@ -677,8 +677,8 @@ on_batch_reply(
 		if (batch->is_resent)
 			batch_drop(client, batch, WRITE_UNKNOWN,
 			    STATUS_UNAVAILABLE,
-			    "the replicator restarted, and found no leader in "
-			    "time");
+			    "a worker restarted, and found no leader or quorum "
+			    "in time");
 		else
 			batch_drop(client, batch, WRITE_NOT_APPLIED,
 			    STATUS_UNAVAILABLE, reason);

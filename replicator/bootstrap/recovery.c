@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "common/os/random.h"
+#include "common/store/store_layout.h"
+#include "common/store/store_mark.h"
 #include "replicator/bootstrap/first_log.h"
 
 #define SEGMENT_BYTES ((uint64_t)1 << 20)
@@ -116,7 +118,8 @@ recovery_perform(struct file_system *fs, const char *directory,
 
 	be_alone(remains);
 	path_join(lost, directory, LOST_NAME);
-	if (path_remove(fs, lost, err) != STATUS_OK)
+	if (path_remove(fs, lost, err) != STATUS_OK ||
+	    store_mark_set(fs, directory, STORE_GROWING_NAME, err) != STATUS_OK)
 		return err->code;
 	/*
 	 * The id first: with it alone nobody answers. With the entry alone the

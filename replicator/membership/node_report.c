@@ -219,6 +219,7 @@ node_report(const struct node_parts *parts, const uint64_t *lags_ms,
 {
 	struct replicator *replicator = parts->replicator;
 	struct replicator_status status;
+	struct error refusal;
 
 	replicator_status(replicator, &status);
 	buffer_printf(
@@ -242,6 +243,10 @@ node_report(const struct node_parts *parts, const uint64_t *lags_ms,
 							      : "true");
 	json_member_number(json, "quorum_index", status.quorum_index);
 	json_member_number(json, "quorum_size", status.quorum_size);
+	json_member_number(
+	    json, "configured_quorum_size", status.configured_quorum_size);
+	if (replicator_check_voters(replicator, &refusal) != STATUS_OK)
+		json_member_text(json, "write_refusal", refusal.text);
 	json_member_number(json, "writes", writes_count(parts->writes));
 	json_member_text(json, "store",
 	    applier_is_connected(parts->applier) ? "up" : "away");

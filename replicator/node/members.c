@@ -113,12 +113,16 @@ members_settings(struct replicator *replicator)
 	for (size_t i = 0; replicator_member(replicator, i, &member); i++) {
 		const struct cluster_settings *theirs = &member.hello->settings;
 
-		/* One that is lost must not hold up those that are left. */
-		if (!member.is_up)
+		/*
+		 * A lost member must not hold up the others. But a founder's
+		 * restart must not end the growth that its setting requires.
+		 */
+		if (!member.is_up && !replicator->is_growing)
 			continue;
 		if (theirs->quorum_size > settings.quorum_size)
 			settings.quorum_size = theirs->quorum_size;
-		if (theirs->heartbeat_ms < settings.heartbeat_ms)
+		if (member.is_up &&
+		    theirs->heartbeat_ms < settings.heartbeat_ms)
 			settings.heartbeat_ms = theirs->heartbeat_ms;
 	}
 	return settings;

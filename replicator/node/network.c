@@ -41,6 +41,10 @@ on_save(void *context, const struct replica *replica, struct error *err)
 	    first_log_write(fs, replicator->directory, replica, index, err) !=
 		STATUS_OK)
 		return err->code;
+	if (replica->is_formed && replica->charter.count == 1 &&
+	    store_mark_set(fs, replicator->directory, STORE_GROWING_NAME,
+		err) != STATUS_OK)
+		return err->code;
 	return replica_file_save(fs, replicator->directory, replica, err);
 }
 
@@ -104,6 +108,8 @@ after_forming(struct replicator *replicator, struct error *err)
 	if (store_mark_remove(replicator->options.fs, replicator->directory,
 		STORE_BOOTSTRAP_NAME, err) != STATUS_OK)
 		return err->code;
+	replicator->is_growing =
+	    store_has(replicator->directory, STORE_GROWING_NAME);
 	introduce(replicator);
 	return host_start(replicator, err);
 }
@@ -115,6 +121,8 @@ network_tell_quorum(struct replicator *replicator)
 {
 	uint8_t body[8];
 
+	if (replicator->is_growing)
+		return;
 	u64_store(body, replicator->quorum_index);
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
 		if (replicator->contacts[i].is_used &&
@@ -194,10 +202,11 @@ static void
 take_quorum(
     struct replicator *replicator, const struct transport_message *message)
 {
-	if (replicator_takes_part(replicator) && message->body.size == 8 &&
-	    network_member(replicator, message->envelope->sender) != NULL)
-		replicator_note_quorum(
-		    replicator, u64_load(message->body.data));
+	if (!replicator_takes_part(replicator) || message->body.size != 8 ||
+	    network_member(replicator, message->envelope->sender) == NULL)
+		return;
+	growth_on_quorum(replicator);
+	replicator_note_quorum(replicator, u64_load(message->body.data));
 }
 
 static void

@@ -369,7 +369,8 @@ quorum_of(const struct replicator *replicator, size_t *majority)
 	size_t asked = replicator->settings.quorum_size;
 
 	*majority = voters / 2 + 1;
-	if (asked < *majority)
+	/* Until the voters have joined, the log gets no write of a client. */
+	if (asked < *majority || growth_lacks_voters(replicator))
 		return *majority;
 	return u64_min(asked, voters);
 }
@@ -429,6 +430,8 @@ settle(struct replicator *replicator, struct error *err)
 {
 	struct read_barrier_view view;
 
+	if (growth_settle(replicator, err) != STATUS_OK)
+		return err->code;
 	tell_role(replicator);
 	if (host_install_held(replicator, err) != STATUS_OK ||
 	    host_tell(replicator, err) != STATUS_OK)
@@ -648,6 +651,8 @@ describe_core(
 	out->waiting_bytes = entry_log_waiting_bytes(replicator->log);
 	out->is_log_full = entry_log_is_full(replicator->log);
 	out->quorum_size = quorum_of(replicator, &majority);
+	out->configured_quorum_size = replicator->settings.quorum_size;
+	out->lacks_voters = growth_lacks_voters(replicator);
 	out->quorum_index = replicator->quorum_index;
 	server = network_member(replicator, out->leader);
 	if (server != NULL)

@@ -175,6 +175,8 @@ struct replicator_status {
 	 */
 	uint64_t quorum_index;
 	size_t quorum_size;
+	size_t configured_quorum_size; /* may exceed the voters; 0: majority */
+	bool lacks_voters; /* see replicator_check_voters() */
 	size_t pending_bytes; /* of submissions */
 	size_t waiting_bytes; /* for the disk */
 	bool is_log_full; /* entries wait for space on the disk */
@@ -401,5 +403,12 @@ void replicator_meet(struct replicator *replicator, uint64_t id,
  */
 enum status replicator_transfer(
     struct replicator *replicator, uint64_t id, struct error *err) MUST_CHECK;
+
+/*
+ * Returns NOT_LEADER, with the remedy, if writes are refused because the node
+ * is standalone, or its cluster has never had cluster.quorum_size voters.
+ */
+enum status replicator_check_voters(
+    const struct replicator *replicator, struct error *err) MUST_CHECK;
 
 #endif

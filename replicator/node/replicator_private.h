@@ -50,6 +50,7 @@ struct replicator {
 	char name[NODE_NAME_BYTES_MAX + 1];
 	uint64_t incarnation;
 	struct cluster_settings settings; /* members_settings(), at the tick */
+	bool is_growing; /* see growth.c */
 
 	struct transport *transport;
 	struct bootstrap *bootstrap;
@@ -152,6 +153,14 @@ void replicator_note_quorum(struct replicator *replicator, uint64_t index);
 
 /* members.c: of this server's and those that the others are set to. */
 struct cluster_settings members_settings(struct replicator *replicator);
+
+/* growth.c: returns true while clients' writes are refused. */
+bool growth_lacks_voters(const struct replicator *replicator);
+/* On the leader, ends the growth once enough voters are committed. */
+enum status
+growth_settle(struct replicator *replicator, struct error *err) MUST_CHECK;
+/* Handles a QUORUM of the leader. */
+void growth_on_quorum(struct replicator *replicator);
 
 /* host.c: opens the log and starts the core; there is a charter. */
 enum status

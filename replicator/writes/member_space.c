@@ -50,10 +50,10 @@ member_space_judge(const struct writes_options *options, size_t quorum,
 
 void
 member_space_publish(const struct writes_options *options,
-    const struct admission *admission, bool has_leader)
+    const struct admission *admission, bool has_quorum)
 {
 	enum lease_refusal refusal =
-	    has_leader ? LEASE_REFUSAL_NONE : LEASE_REFUSAL_NO_LEADER;
+	    has_quorum ? LEASE_REFUSAL_NONE : LEASE_REFUSAL_NO_LEADER;
 
 	if (admission->space != SPACE_OK)
 		refusal = LEASE_REFUSAL_NO_SPACE;

@@ -17,6 +17,6 @@ void member_space_judge(const struct writes_options *options, size_t quorum,
 
 /* Shows the frontends which writes would be refused, and why. */
 void member_space_publish(const struct writes_options *options,
-    const struct admission *admission, bool has_leader);
+    const struct admission *admission, bool has_quorum);
 
 #endif

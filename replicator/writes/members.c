@@ -1,6 +1,7 @@
 #include "replicator/writes/members.h"
 
 #include "common/base/version.h"
+#include "common/command/batch.h"
 #include "common/command/format_floor.h"
 #include "replicator/node/replicator.h"
 #include "replicator/protocol/hello.h"
@@ -23,8 +24,8 @@ refuse(
 	    features_describe(missing), member->server->name, software);
 }
 
-enum status
-members_check(struct replicator *replicator, uint32_t used, uint32_t needed,
+static enum status
+check_features(struct replicator *replicator, uint32_t used, uint32_t needed,
     struct error *err)
 {
 	uint32_t features = needed & ~(used | FEATURES_FLOOR);
@@ -39,6 +40,36 @@ members_check(struct replicator *replicator, uint32_t used, uint32_t needed,
 			return refuse(
 			    &member, features & ~member.features, err);
 	return STATUS_OK;
+}
+
+enum status
+members_check_voters(struct replicator *replicator, uint32_t used,
+    const struct batch *batch, struct error *err)
+{
+	bool raises_floor =
+	    !format_floor_is_in(used) && format_floor_is_in(batch->features);
+
+	if (batch->kind != BATCH_WRITES || raises_floor)
+		return STATUS_OK;
+	return replicator_check_voters(replicator, err);
+}
+
+enum status
+members_check(struct replicator *replicator, uint32_t used,
+    const struct batch *batch, struct error *err)
+{
+	struct replicator_status status;
+
+	replicator_status(replicator, &status);
+	if (status.is_removed)
+		return error_set(err, STATUS_NOT_LEADER,
+		    "this node was removed from its cluster: write to a "
+		    "member");
+	if (members_check_voters(replicator, used, batch, err) != STATUS_OK)
+		return err->code;
+	if (batch->kind != BATCH_WRITES)
+		return STATUS_OK;
+	return check_features(replicator, used, batch->features, err);
 }
 
 enum status

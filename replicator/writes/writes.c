@@ -268,20 +268,11 @@ answer(struct writes *writes, struct write *write, enum status status,
 static enum status
 check(struct writes *writes, const struct batch *batch, struct error *err)
 {
-	struct replicator_status status;
-
-	replicator_status(writes->options.replicator, &status);
-	/* Who asks need not wait for a leader. */
-	if (status.is_removed)
-		return error_set(err, STATUS_NOT_LEADER,
-		    "this node was removed from its cluster: write to a "
-		    "member");
 	if (batch->kind == BATCH_TICK)
 		return error_set(err, STATUS_INVALID,
 		    "tick batches are reserved for the replicator");
-	if (batch->kind == BATCH_WRITES &&
-	    members_check(writes->options.replicator, writes->options.features,
-		batch->features, err) != STATUS_OK)
+	if (members_check(writes->options.replicator, writes->options.features,
+		batch, err) != STATUS_OK)
 		return err->code;
 	if (writes->admission.space != SPACE_OK)
 		writes->admission.room =
@@ -442,6 +433,9 @@ writes_receive(struct writes *writes, struct slice body)
 
 		if (batch_decode(bytes, &batch, &ignored) != STATUS_OK ||
 		    batch.kind == BATCH_TICK ||
+		    members_check_voters(writes->options.replicator,
+			writes->options.features, &batch,
+			&ignored) != STATUS_OK ||
 		    writes->forwarded_count == FORWARDED_MAX ||
 		    (writes->forwarded_count > 0 &&
 			writes->forwarded_bytes + bytes.size >
@@ -719,6 +713,11 @@ writes_on_role(struct writes *writes)
 	struct write *write;
 
 	replicator_status(writes->options.replicator, &status);
+	/* An election can revert the promotion that admitted these writes. */
+	for (size_t i = 0; status.lacks_voters && i < IPC_REQUESTS_MAX; i++)
+		if (writes->places[i].request != NULL &&
+		    writes->places[i].origin.number > 0)
+			give_up(writes, &writes->places[i]);
 	TAILQ_FOREACH(write, &writes->all, link) {
 		if (write->state == WRITE_FORWARDED &&
 		    status.role == REPLICATOR_LEADER)
@@ -744,7 +743,7 @@ on_tick(void *context)
 	member_space_judge(
 	    &writes->options, status.quorum_size, &writes->admission);
 	member_space_publish(&writes->options, &writes->admission,
-	    status.leader != 0 && !status.is_removed);
+	    status.leader != 0 && !status.is_removed && !status.lacks_voters);
 	for (size_t i = 0; i < IPC_REQUESTS_MAX; i++) {
 		struct write *write = &writes->places[i];
 

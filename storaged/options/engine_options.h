@@ -66,6 +66,8 @@ struct engine_options {
 	 * of one checkpoint keep the same tables until they are in a cluster.
 	 */
 	bool keeps_tables;
+	/* The owner refuses clients' writes; the engine publishes that. */
+	bool is_read_only;
 };
 
 #endif

@@ -101,6 +101,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 	    .database_count = (unsigned)settings_u64(settings, "databases"),
 	    .tracks_crashes = true,
 	    .replicated = settings_has(settings, "replicated"),
+	    .is_read_only = settings_has(settings, "write_refusal"),
 	};
 
 	read_store_id(settings_string(settings, "store_id"), options.store_id);

@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/codec/json_text.h"
+#include "common/command/batch.h"
 #include "common/command/format_floor.h"
 #include "common/ipc/adopt_message.h"
 #include "common/ipc/ipc_server.h"
@@ -67,6 +68,7 @@ struct service {
 	struct remote_backup *backup;
 	struct store_floor floor; /* zeroed if `replicated` */
 	bool replicated; /* writes come as APPLY, not as WRITE */
+	struct error write_refusal; /* OK unless the node lacks its quorum */
 	uint8_t store_id[16];
 };
 
@@ -152,6 +154,18 @@ add_write(
 	    .reply = reply,
 	};
 	service->writes[service->write_count++] = request;
+}
+
+/* A registration passes, or each frontend would retry it without end. */
+static bool
+is_refused(const struct service *service, struct slice batch)
+{
+	struct batch_origin origin;
+	struct error ignored;
+
+	return UNLIKELY(service->write_refusal.code != STATUS_OK) &&
+	    batch_decode_origin(batch, &origin, &ignored) == STATUS_OK &&
+	    origin.number > 0;
 }
 
 static void
@@ -387,6 +401,8 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 	case IPC_APPLY:
 		if (service->replicated != (type == IPC_APPLY))
 			refuse(service, request);
+		else if (is_refused(service, payload))
+			reply_error(request, &service->write_refusal);
 		else if (!write_hold_postpone(service->hold, request, payload))
 			add_write(service, request, payload);
 		break;
@@ -574,6 +590,9 @@ service_create(struct worker *worker, const struct engine_options *options,
 	service->backup = remote_backup_create(worker_loop(worker),
 	    settings_string(worker_settings(worker), "data_dir"));
 	service->replicated = options->replicated;
+	if (options->is_read_only)
+		error_set(&service->write_refusal, STATUS_NOT_LEADER, "%s",
+		    settings_string(worker_settings(worker), "write_refusal"));
 	memcpy(service->store_id, options->store_id, sizeof(service->store_id));
 	if (start(service, options, socket_path, err) != STATUS_OK) {
 		service_close(service);
@@ -641,6 +660,11 @@ add_status(struct service *service, struct buffer *json)
 	json_text_append(json, slice_of_string(status.scrub.damage));
 	buffer_printf(json, "},\"databases\":");
 	engine_append_databases(service->engine, json);
+	if (!service->replicated)
+		buffer_printf(json, ",\"standalone\":true");
+	if (service->write_refusal.code != STATUS_OK)
+		json_member_text(
+		    json, "write_refusal", service->write_refusal.text);
 	buffer_append_byte(json, '}');
 }
 

@@ -73,6 +73,20 @@ advise_on_quorum(
 		    voters->up, voters->count);
 }
 
+void
+cluster_advise_on_quorum_size(const json_t *status, struct buffer *out)
+{
+	size_t size = (size_t)field_number(status, "configured_quorum_size");
+	size_t count = count_voters(status).count;
+
+	if (count < size && field_is(status, "write_refusal", ""))
+		buffer_printf(out,
+		    "quorum_size is %zu, but the cluster has %zu voter%s, so "
+		    "writes are acknowledged with fewer copies: run kvctl "
+		    "cluster add NODE --voter, or lower the setting\n",
+		    size, count, count == 1 ? "" : "s");
+}
+
 static void
 advise_on_room(const struct voters *voters, struct buffer *out)
 {
@@ -443,6 +457,10 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 		    field_text(status, "node"), field_text(status, "node"));
 	else
 		advise_on_quorum(status, &voters, out);
+	if (!field_is(status, "write_refusal", ""))
+		buffer_printf(out, "writes are refused: %s\n",
+		    field_text(status, "write_refusal"));
+	cluster_advise_on_quorum_size(status, out);
 	advise_on_room(&voters, out);
 	advise_on_members(status, now_s, out);
 	advise_on_certificates(members, now_s, out);
@@ -467,5 +485,6 @@ cluster_takes_writes(const json_t *status)
 
 	return !field_is_true(status, "removed") &&
 	    !field_is(status, "leader", "") &&
+	    field_is(status, "write_refusal", "") &&
 	    voters.with_room >= voters.needed;
 }

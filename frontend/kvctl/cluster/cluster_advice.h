@@ -20,6 +20,12 @@
 void cluster_advice(const json_t *status, long long now_s, struct buffer *out);
 
 /*
+ * Appends a line if the cluster accepts writes with fewer voters than its
+ * quorum_size. Accepts a NULL status.
+ */
+void cluster_advise_on_quorum_size(const json_t *status, struct buffer *out);
+
+/*
  * Whether the member is not spoken to for its certificate: it may well be up,
  * and must not be taken for lost.
  */

@@ -157,6 +157,35 @@ read_cluster_status(const struct kvctl *kvctl)
 	return cluster_ask_status(&brief, &ignored);
 }
 
+/* Adds a warning or a refusal if there are fewer voters than quorum_size. */
+static void
+look_at_quorum(json_t *answer, const json_t *cluster)
+{
+	const json_t *sink =
+	    cluster != NULL ? cluster : json_object_get(answer, "store");
+	const char *refusal = field_text(sink, "write_refusal");
+	struct buffer line = {0};
+
+	if (refusal[0] != '\0')
+		json_object_set_new(answer, "write_refusal",
+		    json_sprintf("NOT TAKEN: %s", refusal));
+	cluster_advise_on_quorum_size(cluster, &line);
+	if (buffer_size(&line) > 0)
+		json_array_append_new(json_object_get(answer, "warnings"),
+		    json_stringn(
+			(const char *)line.data, buffer_size(&line) - 1));
+	buffer_deinit(&line);
+}
+
+/* Describes the result of look_closer(); the text is borrowed from `answer`. */
+static const char *
+describe_writes(const json_t *answer, size_t which)
+{
+	if (!field_is(answer, "write_refusal", ""))
+		return field_text(answer, "write_refusal");
+	return which < WRITES ? writes[which].text : "";
+}
+
 /*
  * Adds the store, and how writes are taken: who is up and refuses them is not
  * ready. The number of that in `writes`; WRITES: it is not known.
@@ -172,6 +201,7 @@ look_closer(const struct kvctl *kvctl, json_t *answer)
 	while (which < WRITES && strcmp(writes[which].word, word) != 0)
 		which++;
 	if (has_worker(answer, "replicator") &&
+	    !field_is_true(json_object_get(answer, "store"), "standalone") &&
 	    (which == WRITES || writes[which].are_taken)) {
 		cluster = read_cluster_status(kvctl);
 		if (cluster == NULL || !cluster_takes_writes(cluster))
@@ -181,6 +211,9 @@ look_closer(const struct kvctl *kvctl, json_t *answer)
 	    limit_warnings(
 		json_object_get(json_object_get(answer, "store"), "databases"),
 		cluster));
+	look_at_quorum(answer, cluster);
+	if (!field_is(answer, "write_refusal", ""))
+		which = WRITES - 1;
 	json_decref(cluster);
 	if (has_worker(answer, "indexer"))
 		index_add_warning(answer, json_object_get(answer, "warnings"));
@@ -197,8 +230,9 @@ kvctl_node_trouble(const struct kvctl *kvctl, json_t *status)
 {
 	size_t which = look_closer(kvctl, status);
 
-	return which < WRITES && !writes[which].are_taken ? writes[which].text
-							  : "";
+	return which < WRITES && !writes[which].are_taken
+	    ? describe_writes(status, which)
+	    : "";
 }
 
 static void
@@ -355,7 +389,7 @@ kvctl_status(const struct kvctl *kvctl)
 		print_json(answer);
 		return code;
 	}
-	print_status(answer, which < WRITES ? writes[which].text : "");
+	print_status(answer, describe_writes(answer, which));
 	json_decref(answer);
 	return code;
 }

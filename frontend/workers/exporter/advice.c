@@ -70,6 +70,11 @@ static void
 advise_on_writes(struct buffer *out, const struct node_state *node,
     const struct health_check *check)
 {
+	if (node->cluster.write_refusal[0] != '\0') {
+		advise(
+		    out, true, "writes", "kvctl status", "%s", check->reason);
+		return;
+	}
 	switch (node->store.control.write_state) {
 	case CONTROL_WRITES_DELETES_ONLY:
 		advise(out, true, "writes", "kvctl status",

@@ -79,6 +79,7 @@ cluster_view_read(const char *runtime_directory, uint64_t now_ms,
 {
 	char path[PATH_BYTES_MAX];
 	struct error ignored;
+	const char *refusal;
 	json_t *object;
 
 	*out = (struct cluster_view){.report = SLICE_EMPTY};
@@ -97,6 +98,10 @@ cluster_view_read(const char *runtime_directory, uint64_t now_ms,
 	    json_is_true(json_object_get(object, "awaits_promotion"));
 	out->is_catching_up =
 	    json_is_true(json_object_get(object, "catching_up"));
+	refusal = json_string_value(json_object_get(object, "write_refusal"));
+	if (refusal != NULL)
+		snprintf(out->write_refusal, sizeof(out->write_refusal), "%s",
+		    refusal);
 	count_members(json_object_get(object, "members"), out);
 	json_decref(object);
 }

@@ -13,6 +13,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
+#include "common/base/status.h"
 
 #define CLUSTER_VIEW_NAME_BYTES_MAX 63
 
@@ -31,6 +32,8 @@ struct cluster_view {
 	char away[CLUSTER_VIEW_NAME_BYTES_MAX + 1]; /* one that does not */
 	/* A peer with other size limits than this node; "": there is none. */
 	char other_limits[CLUSTER_VIEW_NAME_BYTES_MAX + 1];
+	/* The error for writes while quorum_size lacks voters; else "". */
+	char write_refusal[ERROR_TEXT_BYTES_MAX];
 	bool awaits_promotion; /* it has a members file, and is not a voter */
 	bool is_catching_up; /* since its start, or since it was cut off */
 	bool has_peer_with_space; /* reachable, and above its hard limit */

@@ -144,6 +144,11 @@ judge_writes(const struct node_state *node, struct health_check *check)
 		snprintf(reason, size, "not taken: waiting for a leader");
 		return;
 	}
+	if (node->cluster.write_refusal[0] != '\0') {
+		snprintf(
+		    reason, size, "not taken: %s", node->cluster.write_refusal);
+		return;
+	}
 	switch (store->control.write_state) {
 	case CONTROL_WRITES_OK:
 		check->passes = true;
@@ -319,6 +324,12 @@ relax_writes_check(const struct node_state *node, struct health_check *check)
 {
 	enum control_write_state state = node->store.control.write_state;
 
+	/* While voters are missing, no other node could serve more. */
+	if (node->cluster.write_refusal[0] != '\0') {
+		check->warns = true;
+		check->passes = true;
+		return;
+	}
 	if (state != CONTROL_WRITES_DELETES_ONLY &&
 	    state != CONTROL_WRITES_READ_ONLY)
 		return;
