@@ -7,6 +7,7 @@
 #include "common/types/elements.h"
 #include "common/types/type_encoding.h"
 #include "common/types/value_module.h"
+#include "frontend/access/stored_rules.h"
 #include "frontend/access/user.h"
 
 const char *
@@ -249,13 +250,15 @@ rights_write(const struct user *user, const struct command *command)
 
 /*
  * Other clients never see user changes. Rules that denied SYNC and REPLCONF
- * before these were served must keep their meaning.
+ * before these were served must keep their meaning. A user that lacks only a
+ * new command may trace under the previous release, so it may here too.
  */
 static bool
 is_needed_to_trace(const char *command)
 {
 	return strncmp(command, "acl", 3) != 0 &&
-	    strcmp(command, "sync") != 0 && strcmp(command, "replconf") != 0;
+	    strcmp(command, "sync") != 0 && strcmp(command, "replconf") != 0 &&
+	    !stored_rules_is_new(slice_of_string(command));
 }
 
 enum access

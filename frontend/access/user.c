@@ -13,10 +13,15 @@
 #include "common/codec/json_text.h"
 #include "common/command/limits.h"
 #include "frontend/access/secret.h"
+#include "frontend/access/stored_rules.h"
 
 /* Earlier releases know the first one alone: no secret names its cost there. */
 #define FORMAT_MIN 1
 #define FORMAT 2
+
+#define COMMAND_NAME_BYTES_MAX 63
+/* With all known names, these fit into the channel patterns of a preamble. */
+#define UNKNOWN_NAMES_MAX 1024
 
 struct user *
 user_create(void)
@@ -305,12 +310,37 @@ forget_command(struct user *user, struct slice name)
 	user->command_rules = kept;
 }
 
+static void
+record_command(struct user *user, uint8_t sign, struct slice name)
+{
+	if (slice_equal(name, slice_of_string("@all"))) {
+		buffer_clear(&user->command_rules, SIZE_MAX);
+	} else {
+		forget_command(user, name);
+		buffer_append_byte(&user->command_rules, ' ');
+	}
+	buffer_append_byte(&user->command_rules, sign);
+	buffer_append_slice(&user->command_rules, name);
+}
+
+static bool
+has_rule_on(const struct user *user, struct slice name)
+{
+	struct slice rest = buffer_slice(&user->command_rules);
+	struct slice rule;
+
+	while (take_word(&rest, &rule))
+		if (slice_equal(text_behind(rule, 1), name))
+			return true;
+	return false;
+}
+
 static enum status
 change_command(struct user *user, struct slice rule, struct error *err)
 {
 	struct slice name = text_behind(rule, 1);
 	bool adds = rule.data[0] == '+';
-	char lower[64];
+	char lower[COMMAND_NAME_BYTES_MAX + 1];
 
 	if (name.size >= sizeof(lower))
 		return error_set(err, STATUS_INVALID,
@@ -320,17 +350,12 @@ change_command(struct user *user, struct slice rule, struct error *err)
 			? name.data[i] | 0x20
 			: name.data[i]);
 	name = slice_of(lower, name.size);
-	if (!command_set_change(&user->commands, name, adds))
+	/* A grant from a later release can be revoked here. */
+	if (!command_set_change(&user->commands, name, adds) &&
+	    !has_rule_on(user, name))
 		return error_set(err, STATUS_INVALID,
 		    "Unknown command or category name in ACL");
-	if (slice_equal(name, slice_of_string("@all"))) {
-		buffer_clear(&user->command_rules, SIZE_MAX);
-	} else {
-		forget_command(user, name);
-		buffer_append_byte(&user->command_rules, ' ');
-	}
-	buffer_append_byte(&user->command_rules, rule.data[0]);
-	buffer_append_slice(&user->command_rules, name);
+	record_command(user, rule.data[0], name);
 	return STATUS_OK;
 }
 
@@ -485,12 +510,9 @@ user_describe_channels(const struct user *user, char end, struct buffer *out)
 		add_pattern(out, "&", &user->channels[i], end);
 }
 
-void
-user_describe(const struct user *user, char end, struct buffer *out)
+static void
+describe_without_commands(const struct user *user, char end, struct buffer *out)
 {
-	struct slice rest = buffer_slice(&user->command_rules);
-	struct slice rule;
-
 	buffer_printf(out, "%s%c", user->is_on ? "on" : "off", end);
 	if (user->needs_no_password)
 		buffer_printf(out, "nopass%c", end);
@@ -498,6 +520,15 @@ user_describe(const struct user *user, char end, struct buffer *out)
 	if (!user->has_all_channels)
 		buffer_printf(out, "resetchannels%c", end);
 	user_describe_channels(user, end, out);
+}
+
+void
+user_describe(const struct user *user, char end, struct buffer *out)
+{
+	struct slice rest = buffer_slice(&user->command_rules);
+	struct slice rule;
+
+	describe_without_commands(user, end, out);
 	while (take_word(&rest, &rule))
 		buffer_printf(out, "%.*s%c", (int)rule.size,
 		    (const char *)rule.data, end);
@@ -549,7 +580,11 @@ user_encode(const struct user *user, struct buffer *out)
 	struct buffer secrets = {0};
 	uint8_t format = FORMAT_MIN;
 
-	user_describe(user, '\0', &rules);
+	stored_rules_append_preamble(
+	    buffer_slice(&user->command_rules), &rules);
+	describe_without_commands(user, '\0', &rules);
+	stored_rules_append_previous(
+	    buffer_slice(&user->command_rules), &rules);
 	user_list_secrets(user, &secrets);
 	for (size_t i = 0; i < user->secret_count; i++)
 		if (secret_names_cost(buffer_slice(&user->secrets[i])))
@@ -561,19 +596,59 @@ user_encode(const struct user *user, struct buffer *out)
 	buffer_deinit(&secrets);
 }
 
-static enum status
-decode_rules(struct user *user, struct slice rules, struct error *err)
+/* Returns true if the rule could name a command or category of any release. */
+static bool
+is_command_rule(struct slice rule)
 {
-	while (rules.size > 0) {
-		struct slice rule;
+	static const char allowed[] =
+	    "abcdefghijklmnopqrstuvwxyz0123456789.-_|@";
 
-		if (!text_cut(&rules, '\0', &rule))
-			return error_set(
-			    err, STATUS_CORRUPT, "unterminated ACL rules");
-		if (user_apply(user, rule, err) != STATUS_OK)
-			return err->code;
+	if (rule.size < 2 || rule.size > 1 + COMMAND_NAME_BYTES_MAX)
+		return false;
+	for (size_t i = 1; i < rule.size; i++)
+		if (memchr(allowed, rule.data[i], sizeof(allowed) - 1) == NULL)
+			return false;
+	return rule.data[0] == '+' || rule.data[0] == '-';
+}
+
+/* A name from a later release has no effect, and is kept for that release. */
+static enum status
+apply_stored(struct user *user, struct slice rules, struct error *err)
+{
+	size_t unknown_count = 0;
+	struct slice rule;
+
+	while (rules.size > 0 && text_cut(&rules, '\0', &rule)) {
+		struct slice name;
+
+		if (!is_command_rule(rule)) {
+			if (user_apply(user, rule, err) != STATUS_OK)
+				return err->code;
+			continue;
+		}
+		name = text_behind(rule, 1);
+		unknown_count += !command_set_change(
+		    &user->commands, name, rule.data[0] == '+');
+		if (unknown_count > UNKNOWN_NAMES_MAX)
+			return error_set(err, STATUS_CORRUPT,
+			    "a user has over %d rules on unknown commands",
+			    UNKNOWN_NAMES_MAX);
+		record_command(user, rule.data[0], name);
 	}
 	return STATUS_OK;
+}
+
+static enum status
+decode_rules(struct user *user, struct slice stored, struct error *err)
+{
+	struct buffer rules = {0};
+	enum status status =
+	    stored_rules_decode(stored, stored_rules_is_new, &rules)
+	    ? apply_stored(user, buffer_slice(&rules), err)
+	    : error_set(err, STATUS_CORRUPT, "unterminated ACL rules");
+
+	buffer_deinit(&rules);
+	return status;
 }
 
 static enum status
