@@ -137,6 +137,7 @@ tcp_open(struct front *front, struct net_options *options)
 	tcp->store.lookups = &front->tally.lookups;
 	tcp->resp = resp_worker_open(tcp);
 	front->messages = messages_create(front, resp_on_message, tcp->resp);
+	messages_share_subscriptions(front->messages);
 	front->reservations = reservations_create(front, on_keys_free, tcp);
 	tcp->scripts = script_client_create(tcp);
 	tcp->cluster = cluster_map_create(front, "cluster_addr");

@@ -519,6 +519,14 @@ count_script_workers(const struct draft *draft)
 	return count > 0 ? count : 1;
 }
 
+/* How many processes serve a port. */
+static uint64_t
+count_workers(const struct draft *draft, enum config_key key)
+{
+	return is(draft, key, "auto") ? draft->facts->resources.auto_workers
+				      : config_number(draft->config, key);
+}
+
 static void
 add_scripts(struct draft *draft)
 {
@@ -530,6 +538,8 @@ add_scripts(struct draft *draft)
 		add_worker(draft, WORKER_SCRIPT, i);
 		add_u64(draft, "cache_bytes", draft->memory.cache_bytes);
 		add_number(draft, "script_timeout_ms", CONFIG_SCRIPT_TIMEOUT);
+		add_u64(draft, "tcp_workers",
+		    count_workers(draft, CONFIG_TCP_WORKERS));
 		add_text(draft, "number_format", CONFIG_TCP_NUMBER_FORMAT);
 		add_rdb_file(draft);
 		add_limits(draft);
@@ -569,14 +579,6 @@ add_password_limits(struct draft *draft)
 	add_u64(draft, "password_bytes_max", memory->password_bytes_max);
 	settings_add(draft->settings, "password_cost", "%s",
 	    memory->has_small_hashes ? "small" : "standard");
-}
-
-/* How many processes serve a port. */
-static uint64_t
-count_workers(const struct draft *draft, enum config_key key)
-{
-	return is(draft, key, "auto") ? draft->facts->resources.auto_workers
-				      : config_number(draft->config, key);
 }
 
 /* What only those need who speak the Redis protocol. */

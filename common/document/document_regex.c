@@ -23,7 +23,7 @@
 /* Testing one character costs about as much as passing over these bytes. */
 #define TEST_BYTES 8U
 
-/* The first four give classes and anchors the meaning that they have in Redis. */
+/* The first four give classes and anchors the meaning of Redis. */
 #define OPTIONS                                                                \
 	(PCRE2_UTF | PCRE2_UCP | PCRE2_DOLLAR_ENDONLY | PCRE2_ALT_CIRCUMFLEX | \
 	    PCRE2_AUTO_CALLOUT | PCRE2_NO_AUTO_CAPTURE |                       \

@@ -47,7 +47,7 @@ $(call library,frontend/redis,\
     commands/resp_values.c \
     commands/resp_watch.c commands/resp_whole.c commands/resp_writes.c \
     commands/resp_scan.c commands/scan_cursor.c commands/cursor_cache.c \
-    commands/script_header.c commands/script_text.c \
+    commands/script_header.c commands/script_text.c commands/subscriber_counts.c \
     pubsub/message_output.c pubsub/notifier.c pubsub/resp_messages.c pubsub/subscribers.c \
     script_client/resp_script.c script_client/script_call.c \
     script_client/script_client.c script_client/script_commit.c \

@@ -11,6 +11,7 @@
 #include "common/os/path.h"
 #include "common/os/random.h"
 #include "common/pubsub/pubsub_event.h"
+#include "common/pubsub/subscription_writer.h"
 #include "common/worker/settings.h"
 #include "frontend/core/messaging/messages_private.h"
 
@@ -19,6 +20,9 @@
 
 /* Between two PUBSUB_TOTALs. */
 #define TOTAL_MS 500
+
+/* From a change of subscriptions until their file is maintained. */
+#define MAINTENANCE_MS 1000
 
 /* Events are put together here; more memory is not kept for them. */
 #define SCRATCH_BYTES_MAX (64u << 10)
@@ -44,11 +48,27 @@ messages_send_count(struct messages *messages, enum subscription kind,
 }
 
 static void
+on_maintenance_due(void *context)
+{
+	struct messages *messages = context;
+
+	if (!subscription_writer_maintain(messages->shared))
+		loop_timer_start(messages->maintenance, MAINTENANCE_MS);
+}
+
+static void
 on_count(void *context, enum subscription kind, struct slice name,
     enum subscriber whose, uint64_t count)
 {
+	struct messages *messages = context;
+
 	if (whose == SUBSCRIBER_OWN)
-		messages_send_count(context, kind, name, count);
+		messages_send_count(messages, kind, name, count);
+	if (messages->shared == NULL)
+		return;
+	subscription_writer_set(messages->shared, kind, name, whose, count);
+	if (!loop_timer_is_running(messages->maintenance))
+		loop_timer_start(messages->maintenance, MAINTENANCE_MS);
 }
 
 struct messages_listener *
@@ -557,9 +577,30 @@ messages_create(struct front *front,
 }
 
 void
+messages_share_subscriptions(struct messages *messages)
+{
+	const struct front *front = messages->front;
+	struct error err;
+
+	messages->maintenance =
+	    loop_timer_create(front->loop, on_maintenance_due, messages);
+	if (subscription_writer_create(
+		settings_string(front->settings, "runtime_dir"),
+		settings_string(front->settings, "name"),
+		messages->subscriptions, &messages->shared, &err) != STATUS_OK)
+		log_event(LOG_ERROR, "subscriptions_not_shared",
+		    "reason=\"%s\"", err.text);
+}
+
+void
 messages_start(struct messages *messages)
 {
 	loop_timer_start(messages->look, 0);
+	if (messages->shared == NULL)
+		return;
+	subscription_writer_start(
+	    messages->shared, loop_now_ms(messages->front->loop));
+	on_maintenance_due(messages);
 }
 
 void
@@ -570,6 +611,8 @@ messages_close(struct messages *messages)
 	net_close(messages->net);
 	loop_timer_close(messages->look);
 	loop_timer_close(messages->total);
+	loop_timer_close(messages->maintenance);
+	subscription_writer_close(messages->shared);
 	message_audit_deinit(&messages->audit);
 	subscriptions_close(messages->subscriptions);
 	buffer_deinit(&messages->scratch);

@@ -62,6 +62,9 @@ struct messages *messages_create(struct front *front,
     void (*on_message)(void *context, const struct message *message),
     void *context);
 
+/* Lets scripts count the subscribers. Call before entering the sandbox. */
+void messages_share_subscriptions(struct messages *messages);
+
 /* Connects to the other workers. Call once this worker's bus accepts. */
 void messages_start(struct messages *messages);
 

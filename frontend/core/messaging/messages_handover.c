@@ -12,6 +12,7 @@
 #include "common/net/stream.h"
 #include "common/net/stream_handover.h"
 #include "common/pubsub/pubsub_event.h"
+#include "common/pubsub/subscription_writer.h"
 #include "common/pubsub/subscriptions_handover.h"
 #include "frontend/core/messaging/messages_private.h"
 
@@ -177,6 +178,9 @@ messages_mark_passed(struct messages *messages)
 	buffer_deinit(&messages->backlog);
 	messages->has_lost_backlog = false;
 	messages->is_passed = true;
+	if (messages->shared != NULL)
+		subscription_writer_pass(
+		    messages->shared, loop_now_ms(messages->front->loop));
 	TAILQ_FOREACH(listener, &messages->listeners, link)
 		stream_close_passed(listener->stream);
 	TAILQ_FOREACH(peer, &messages->peers, link)

@@ -42,6 +42,8 @@ struct messages {
 	void *context;
 	uint64_t id; /* identifies this worker to its peers */
 	struct subscriptions *subscriptions; /* of all */
+	struct subscription_writer *shared; /* for scripts; may be NULL */
+	struct loop_timer *maintenance; /* of `shared` */
 	bool forwards; /* to other shards */
 	struct net *net;
 	struct loop_timer *look;

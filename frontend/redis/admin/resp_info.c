@@ -195,9 +195,9 @@ write_stats(struct telling *telling)
 	    (double)usage[METRIC_USAGE_SENT_RATE] / 1024);
 	fixed(telling, "evicted_clients:0\r\n");
 	line(telling, "pubsub_channels",
-	    resp_messages_names(front, SUBSCRIPTION_CHANNEL, false));
+	    resp_messages_names(front, SUBSCRIPTION_CHANNEL));
 	line(telling, "pubsub_patterns",
-	    resp_messages_names(front, SUBSCRIPTION_PATTERN, false));
+	    resp_messages_names(front, SUBSCRIPTION_PATTERN));
 	fixed(telling, "latest_fork_usec:0\r\ntotal_forks:0\r\n");
 	line(telling, "tracking_total_keys", usage[METRIC_USAGE_TRACKED_KEYS]);
 	line(

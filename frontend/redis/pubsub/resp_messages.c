@@ -11,6 +11,7 @@
 #include "frontend/core/session/reservations.h"
 #include "frontend/redis/commands/message_size.h"
 #include "frontend/redis/commands/resp_access.h"
+#include "frontend/redis/commands/subscriber_counts.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/pubsub/notifier.h"
 #include "frontend/redis/server/resp_server.h"
@@ -341,33 +342,42 @@ resp_messages_settle(struct resp *resp)
 	session_limit_events(session->front, session);
 }
 
-/*
- * Returns the reply of PUBLISH: the matching subscriptions on this node. A
- * client counts once for each of its subscriptions that match.
- */
-static uint64_t
-count_receivers(const struct messages *messages, const struct message *message)
+/* The cluster clients of shards add up the nodes' replies to PUBSUB. */
+static bool
+covers_all_nodes(struct resp_call *call)
 {
-	uint64_t count = messages_count(messages,
-	    message->is_sharded ? SUBSCRIPTION_SHARDED : SUBSCRIPTION_CHANNEL,
-	    message->channel, false);
-	struct slice pattern;
-	size_t place = 0;
+	return call->command->kind == KIND_PUBLISH ||
+	    !call->session->is_cluster ||
+	    !resp_of(call)->tcp->front->is_sharded;
+}
+
+static uint64_t
+count_subscribers(void *call, enum subscription kind, struct slice name)
+{
+	return messages_count(resp_of(call)->tcp->front->messages, kind, name,
+	    covers_all_nodes(call));
+}
+
+static bool
+next_name(
+    void *call, enum subscription kind, size_t *position, struct slice *name)
+{
+	const struct messages *messages = resp_of(call)->tcp->front->messages;
 	uint64_t here;
 	uint64_t all;
 
-	while (!message->is_sharded &&
-	    messages_next(
-		messages, SUBSCRIPTION_PATTERN, &place, &pattern, &here, &all))
-		if (here > 0 && glob_matches(pattern, message->channel))
-			count += here;
-	return count;
+	while (messages_next(messages, kind, position, name, &here, &all))
+		if (here > 0 || covers_all_nodes(call))
+			return true;
+	return false;
 }
 
 enum answer
 resp_run_publish(struct resp_call *call)
 {
 	struct resp *resp = resp_of(call);
+	const struct subscriber_counts counts = {
+	    count_subscribers, next_name, call};
 	const struct message message = {
 	    .is_sharded = resp_names_keys(call->command),
 	    .channel = call->arguments[1],
@@ -377,8 +387,8 @@ resp_run_publish(struct resp_call *call)
 		return resp_refuse(call, MESSAGE_SIZE_ERROR);
 	if (!call->is_published)
 		resp_publish(resp, &message);
-	resp_write_integer(call->out,
-	    (int64_t)count_receivers(resp->tcp->front->messages, &message));
+	resp_write_integer(
+	    call->out, (int64_t)subscriber_counts_receivers(&counts, call));
 	return ANSWER_DONE;
 }
 
@@ -643,65 +653,8 @@ resp_messages_allow(struct resp_call *call)
 
 /* PUBSUB */
 
-/* The cluster clients of shards add up the replies of the nodes. */
-static bool
-covers_all_nodes(struct resp_call *call)
-{
-	return !call->session->is_cluster ||
-	    !resp_of(call)->tcp->front->is_sharded;
-}
-
-/* Names that match, and have subscribers. */
-enum answer
-resp_run_pubsub_channels(struct resp_call *call)
-{
-	enum subscription kind = resp_is_called(call, "channels")
-	    ? SUBSCRIPTION_CHANNEL
-	    : SUBSCRIPTION_SHARDED;
-	const struct messages *messages = resp_of(call)->tcp->front->messages;
-	struct buffer names = {0};
-	struct slice name;
-	size_t place = 0;
-	size_t count = 0;
-	uint64_t here;
-	uint64_t all;
-
-	if (call->count > 3)
-		return resp_refuse_count(call);
-	if (call->count == 3 && !glob_is_allowed(call->arguments[2]))
-		return resp_refuse(call, GLOB_ERROR_LIMIT);
-	while (messages_next(messages, kind, &place, &name, &here, &all)) {
-		if (here == 0 && !covers_all_nodes(call))
-			continue;
-		if (call->count == 3 && !glob_matches(call->arguments[2], name))
-			continue;
-		resp_write_bulk(&names, name);
-		count++;
-	}
-	return resp_reply_items(call, count, &names);
-}
-
-enum answer
-resp_run_pubsub_numsub(struct resp_call *call)
-{
-	enum subscription kind = resp_is_called(call, "numsub")
-	    ? SUBSCRIPTION_CHANNEL
-	    : SUBSCRIPTION_SHARDED;
-	const struct messages *messages = resp_of(call)->tcp->front->messages;
-
-	resp_write_array(call->out, 2 * ((size_t)call->count - 2));
-	for (uint32_t i = 2; i < call->count; i++) {
-		resp_write_bulk(call->out, call->arguments[i]);
-		resp_write_integer(call->out,
-		    (int64_t)messages_count(messages, kind, call->arguments[i],
-			covers_all_nodes(call)));
-	}
-	return ANSWER_REPLIED;
-}
-
 uint64_t
-resp_messages_names(
-    const struct front *front, enum subscription kind, bool on_all)
+resp_messages_names(const struct front *front, enum subscription kind)
 {
 	struct slice name;
 	uint64_t count = 0;
@@ -710,15 +663,15 @@ resp_messages_names(
 	uint64_t all;
 
 	while (messages_next(front->messages, kind, &place, &name, &here, &all))
-		count += (on_all ? all : here) > 0;
+		count += here > 0;
 	return count;
 }
 
 enum answer
-resp_run_pubsub_numpat(struct resp_call *call)
+resp_run_pubsub_query(struct resp_call *call)
 {
-	resp_write_integer(call->out,
-	    (int64_t)resp_messages_names(resp_of(call)->tcp->front,
-		SUBSCRIPTION_PATTERN, covers_all_nodes(call)));
-	return ANSWER_REPLIED;
+	const struct subscriber_counts counts = {
+	    count_subscribers, next_name, call};
+
+	return subscriber_counts_reply(&counts, call);
 }

@@ -48,9 +48,8 @@ void resp_messages_settle(struct resp *resp);
 /* Returns true if a subscriber may run the command, or else writes an error. */
 bool resp_messages_allow(struct resp_call *call);
 
-/* How many names have subscribers: on this node, or on any. */
-uint64_t resp_messages_names(
-    const struct front *front, enum subscription kind, bool on_all);
+/* How many names have subscribers on this node. */
+uint64_t resp_messages_names(const struct front *front, enum subscription kind);
 
 /* Encodes or decodes the subscriptions of the client. */
 void resp_messages_code(struct resp *resp, struct state_coder *coder);

@@ -21,6 +21,7 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "common/os/path.h"
+#include "common/pubsub/subscription_reader.h"
 #include "common/quota/access_log.h"
 #include "common/quota/usage_page.h"
 #include "common/worker/settings.h"
@@ -50,6 +51,7 @@ struct script_worker {
 	struct pin_timer *pin_timer;
 	struct write_status *write_status;
 	struct cursor_cache *cursors; /* may be NULL */
+	struct subscription_reader *subscriptions;
 	struct key_reader reader;
 	struct tcp_server server;
 	struct script_round *round;
@@ -169,6 +171,7 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 		return;
 	}
 	scripts->request = request;
+	subscription_reader_invalidate(scripts->subscriptions);
 	script_round_set_cursors(scripts->round, scripts->cursors);
 	script_round_set_shortage(scripts->round,
 	    write_status_is_short(
@@ -226,6 +229,7 @@ on_tick(void *context)
 	struct error ignored;
 
 	scripts->has_reported = false;
+	subscription_reader_release(scripts->subscriptions);
 	usage_reader_refresh(&scripts->usage);
 	lookups_flush_counts(&scripts->lookups);
 	(void)!view_reader_idle_refresh(scripts->view, &ignored);
@@ -264,7 +268,14 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	    .value_bytes_max = settings_u64(settings, "value_bytes_max"),
 	    .payload_bytes_max = settings_u64(settings, "batch_bytes_max"),
 	};
-	scripts->round = script_round_create(&store, &scripts->server);
+	/* A server of 0.6.0 does not pass this setting. */
+	scripts->subscriptions =
+	    subscription_reader_create(options.runtime_directory,
+		settings_has(settings, "tcp_workers")
+		    ? settings_u64(settings, "tcp_workers")
+		    : 1);
+	scripts->round = script_round_create(
+	    &store, &scripts->server, scripts->subscriptions);
 }
 
 static enum status
@@ -311,6 +322,7 @@ on_close(void *context)
 		buffer_deinit(&scripts->late[i].bytes);
 	loop_timer_close(scripts->tick);
 	script_round_close(scripts->round);
+	subscription_reader_close(scripts->subscriptions);
 	key_reader_deinit(&scripts->reader);
 	write_status_close(scripts->write_status);
 	cursor_cache_close(scripts->cursors);

@@ -19,6 +19,7 @@
 #include "frontend/workers/script/call_stats.h"
 #include "frontend/workers/script/command_events.h"
 #include "frontend/workers/script/overlay.h"
+#include "frontend/workers/script/script_pubsub.h"
 #include "frontend/redis/commands/delivery_budget.h"
 
 #define KEEP_BYTES_MAX (1u << 20)
@@ -31,6 +32,7 @@ struct script_commands {
 	struct resp_session session;
 	struct script_client *client;
 	struct call_stats *stats;
+	struct subscription_reader *subscriptions;
 	/* Of the request: */
 	bool has_effects; /* it wrote or published, or is aborted */
 	bool has_hit_limit;
@@ -41,12 +43,13 @@ struct script_commands {
 
 struct script_commands *
 script_commands_create(struct overlay *overlay, const struct tcp_server *server,
-    struct lookups *lookups)
+    struct lookups *lookups, struct subscription_reader *subscriptions)
 {
 	struct script_commands *commands = mem_new(sizeof(*commands));
 
 	commands->overlay = overlay;
 	commands->server = server;
+	commands->subscriptions = subscriptions;
 	commands->stats = call_stats_create(lookups);
 	commands->store = overlay_reads(overlay);
 	commands->store.lookups = lookups;
@@ -196,7 +199,7 @@ find(const struct script_commands *commands, struct resp_call *call)
 		       "script";
 	if (resp_is_unnamed(row, call->count))
 		return "ERR Unknown Redis command called from script";
-	if (!resp_is_for_scripts(row) &&
+	if (!resp_is_for_scripts(row) && !script_pubsub_is_query(row) &&
 	    !(commands->client->is_multi &&
 		(row->flags & (CMD_SCANS_SLOT | CMD_SCRIPT_CACHE)) != 0))
 		return "ERR This Redis command is not allowed from script";
@@ -273,10 +276,7 @@ write_group(
 	resp_pending_reply(call->pending, &group, &cursor, call->out);
 }
 
-/*
- * Keeps a message until the script has committed. Its receivers are not known
- * yet, so the reply is 0.
- */
+/* Keeps a message until the script has committed. */
 static void
 publish(struct script_commands *commands, struct resp_call *call)
 {
@@ -301,7 +301,11 @@ publish(struct script_commands *commands, struct resp_call *call)
 		return;
 	}
 	script_publication_add(client->published, &publication);
-	resp_write_integer(call->out, 0);
+	/* In a MULTI, the frontend replaces the reply after the commit. */
+	if (client->is_multi)
+		resp_write_integer(call->out, 0);
+	else
+		script_pubsub_reply(commands->subscriptions, call);
 }
 
 /* Notes a command that has run, for MONITOR. */
@@ -334,6 +338,10 @@ run_found(struct script_commands *commands, struct resp_call *call)
 
 	if (call->command->kind == KIND_PUBLISH) {
 		publish(commands, call);
+		return;
+	}
+	if (script_pubsub_is_query(call->command)) {
+		script_pubsub_reply(commands->subscriptions, call);
 		return;
 	}
 	if (call->command->class == REQUEST_WRITE) {

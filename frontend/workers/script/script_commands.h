@@ -34,11 +34,13 @@ struct overlay;
 struct scan_cursor_store;
 struct resp_staging;
 struct script_commands;
+struct subscription_reader;
 struct tcp_server;
 struct user;
 
-struct script_commands *script_commands_create(struct overlay *overlay,
-    const struct tcp_server *server, struct lookups *lookups);
+struct script_commands *
+script_commands_create(struct overlay *overlay, const struct tcp_server *server,
+    struct lookups *lookups, struct subscription_reader *subscriptions);
 void script_commands_close(struct script_commands *commands);
 
 /* The client of the next script. */

@@ -102,15 +102,15 @@ struct script_round {
 };
 
 struct script_round *
-script_round_create(
-    const struct tcp_store *store, const struct tcp_server *server)
+script_round_create(const struct tcp_store *store,
+    const struct tcp_server *server, struct subscription_reader *subscriptions)
 {
 	struct script_round *round = mem_new(sizeof(*round));
 
 	round->store = *store;
 	round->overlay = overlay_create(store);
-	round->commands =
-	    script_commands_create(round->overlay, server, store->lookups);
+	round->commands = script_commands_create(
+	    round->overlay, server, store->lookups, subscriptions);
 	round->interpreter = interpreter_create(round->commands);
 	round->compiler = function_cache_compiler(round->interpreter);
 	round->cursors =

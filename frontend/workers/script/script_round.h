@@ -19,12 +19,13 @@
 
 struct cursor_cache;
 struct script_round;
+struct subscription_reader;
 struct tcp_server;
 struct tcp_store;
 struct usage_page;
 
-struct script_round *script_round_create(
-    const struct tcp_store *store, const struct tcp_server *server);
+struct script_round *script_round_create(const struct tcp_store *store,
+    const struct tcp_server *server, struct subscription_reader *subscriptions);
 void script_round_close(struct script_round *round);
 
 /*

@@ -83,7 +83,7 @@ set_up(struct fixture *fixture, bool has_events)
 	memory_store_set_now(fixture->store, NOW_MS);
 	write_command(fixture, &events);
 	reads = memory_store_reads(fixture->store);
-	fixture->round = script_round_create(&reads, &server);
+	fixture->round = script_round_create(&reads, &server, NULL);
 }
 
 static void

@@ -9,6 +9,7 @@
 #include "common/command/batch.h"
 #include "common/ipc/script_counts.h"
 #include "common/ipc/script_message.h"
+#include "common/pubsub/subscription_reader.h"
 #include "frontend/access/rights.h"
 #include "frontend/access/user.h"
 #include "frontend/core/call/tcp_call.h"
@@ -23,6 +24,7 @@ static const struct tcp_server server = {.databases = 16,
 struct fixture {
 	struct memory_store *store;
 	struct script_round *round;
+	struct subscription_reader *subscriptions;
 	struct buffer scripts;
 	struct buffer reply;
 	struct slice refusals;
@@ -37,13 +39,16 @@ set_up(struct fixture *fixture)
 
 	*fixture = (struct fixture){.store = memory_store_create()};
 	reads = memory_store_reads(fixture->store);
-	fixture->round = script_round_create(&reads, &server);
+	fixture->subscriptions = subscription_reader_create("/nonexistent", 1);
+	fixture->round =
+	    script_round_create(&reads, &server, fixture->subscriptions);
 }
 
 static void
 tear_down(struct fixture *fixture)
 {
 	script_round_close(fixture->round);
+	subscription_reader_close(fixture->subscriptions);
 	memory_store_close(fixture->store);
 	buffer_deinit(&fixture->scripts);
 	buffer_deinit(&fixture->reply);
@@ -536,8 +541,9 @@ messages_are_told_of_those_that_had_room(void)
 	add(&fixture, 1, "return redis.call('publish', 'a', 'x')");
 	add(&fixture, 2, "return redis.call('spublish', 'b', 'y')");
 	reply = run(&fixture);
-	expect(&reply, ":0\r\n");
-	expect(&reply, ":0\r\n");
+	/* No frontend shares its counts, so there may be subscribers. */
+	expect(&reply, ":1\r\n");
+	expect(&reply, ":1\r\n");
 	list = script_refusals_decode(&fixture.refusals);
 	CU_ASSERT_TRUE_FATAL(script_publication_take(&list, &publication));
 	CU_ASSERT_FALSE(publication.is_sharded);
