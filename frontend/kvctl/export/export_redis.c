@@ -21,6 +21,7 @@
 #include "frontend/kvctl/migration/redis_address.h"
 #include "frontend/kvctl/migration/redis_export.h"
 #include "frontend/kvctl/migration/redis_source.h"
+#include "frontend/kvctl/migration/write_gate.h"
 
 #include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
@@ -153,7 +154,7 @@ is_opened(struct export_run *run, const struct error *failure)
 	bool is_opened = strstr(failure->text, "NOREPLICAS") != NULL &&
 	    redis_source_survey(&source, &facts, &err) == STATUS_OK &&
 	    facts.refuses_writes &&
-	    redis_source_allow_writes(&source, &err) == STATUS_OK;
+	    write_gate_restore(&source, import_print, &err) == STATUS_OK;
 
 	redis_source_deinit(&source);
 	if (is_opened)

@@ -55,7 +55,7 @@ restore_source(struct live_import *live, struct error *err)
 		    facts->undo);
 		return STATUS_OK;
 	}
-	if (redis_source_allow_writes(&live->source, err) != STATUS_OK)
+	if (write_gate_restore(&live->source, import_print, err) != STATUS_OK)
 		return err->code;
 	facts->refuses_writes = false;
 	import_print("an interrupted cutover had left the source refusing "
@@ -161,6 +161,7 @@ deinit(struct live_group *group)
 		if (!arguments_has(live->kvctl->arguments, OPTION_FINISH))
 			target_marks_discard_evicted(&live->targets);
 		target_set_deinit(&live->targets);
+		source_replicas_deinit(&live->gate.replicas);
 		redis_source_deinit(&live->source);
 	}
 	mem_free(group->imports);

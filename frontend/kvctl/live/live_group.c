@@ -181,6 +181,8 @@ live_group_discover(struct live_group *group, const struct live_import *pattern,
 		live->address = group->address;
 		live->source.address = &live->address;
 		live->gate.source = &live->source;
+		live->gate.replicas = (struct source_replicas){
+		    .master = &live->source, .report = import_print};
 		live->gate.must_not_pause =
 		    group->address.lookup == REDIS_SENTINEL;
 		memcpy(live->folder, group->folder, sizeof(live->folder));

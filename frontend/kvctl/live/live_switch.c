@@ -426,6 +426,8 @@ begin_cutover(struct live_import *live, struct error *err)
 		!live->gate.must_not_pause, err) != STATUS_OK)
 		return err->code;
 	live->replica_count = facts->replication.replica_count;
+	/* Clients would wait for a replica that is down. */
+	source_replicas_find(&live->gate.replicas);
 	live->gate.was_refusing = facts->refuses_writes;
 	import_print("the cutover will raise min-replicas-to-write on %s, "
 		     "so that it refuses writes%s; %s undoes that",
@@ -451,6 +453,9 @@ release_source(struct live_import *live)
 	    live->gate.is_long
 		? "pauses them for an hour; stop it before then"
 		: "refuses them from now on (min-replicas-to-write)");
+	if (!live->gate.is_long)
+		import_print("to keep that setting through a restart, run "
+			     "CONFIG REWRITE there and on its replicas");
 }
 
 enum exit_code

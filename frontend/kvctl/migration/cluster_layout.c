@@ -14,6 +14,7 @@
 struct node_line {
 	struct slice id;
 	char endpoint[REDIS_ADDRESS_ENDPOINT_BYTES_MAX];
+	struct slice flags;
 	struct slice master_id;
 	struct slice slots;
 };
@@ -29,12 +30,43 @@ next_line(struct slice *nodes, struct node_line *out)
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
 		(void)text_cut(&out->slots, ' ', &fields[i]);
 	out->id = fields[0];
+	out->flags = fields[2];
 	out->master_id = fields[3];
 	(void)text_cut(&fields[1], '@', &address);
 	for (size = address.size; size > 0 && address.data[size - 1] != ':';)
 		size--;
 	redis_endpoint_format(slice_of(address.data, size - (size > 0)),
 	    text_behind(address, size), out->endpoint);
+}
+
+struct slice
+cluster_nodes_own_id(struct slice nodes)
+{
+	struct node_line line;
+
+	while (nodes.size > 0) {
+		next_line(&nodes, &line);
+		if (text_take(&line.flags, "myself"))
+			return line.id;
+	}
+	return SLICE_EMPTY;
+}
+
+bool
+cluster_nodes_next_replica(struct slice *nodes, struct slice master_id,
+    struct slice *id, char endpoint[REDIS_ADDRESS_ENDPOINT_BYTES_MAX])
+{
+	struct node_line line;
+
+	while (nodes->size > 0) {
+		next_line(nodes, &line);
+		if (!slice_equal(line.master_id, master_id))
+			continue;
+		*id = line.id;
+		memcpy(endpoint, line.endpoint, strlen(line.endpoint) + 1);
+		return true;
+	}
+	return false;
 }
 
 /* Adds ranges such as "0-5460 7000" to the shard, and to all slots so far. */
@@ -84,13 +116,11 @@ list_peers(struct slice nodes, const struct node_line *master,
 
 	memcpy(shard->endpoint, master->endpoint, used + 1);
 	memcpy(shard->peers, master->endpoint, used + 1);
-	while (nodes.size > 0) {
-		next_line(&nodes, &line);
-		if (slice_equal(line.master_id, master->id) &&
-		    used + 1 + strlen(line.endpoint) < sizeof(shard->peers))
+	while (cluster_nodes_next_replica(
+	    &nodes, master->id, &line.id, line.endpoint))
+		if (used + 1 + strlen(line.endpoint) < sizeof(shard->peers))
 			used += (size_t)snprintf(shard->peers + used,
 			    sizeof(shard->peers) - used, ",%s", line.endpoint);
-	}
 }
 
 static enum status

@@ -38,4 +38,11 @@ enum status cluster_layout_parse(struct slice nodes, struct cluster_layout *out,
 /* A zeroed layout is allowed. */
 void cluster_layout_deinit(struct cluster_layout *layout);
 
+/* Returns the id of the node that has sent the reply, or an empty slice. */
+struct slice cluster_nodes_own_id(struct slice nodes);
+
+/* Consumes the reply up to the master's next replica, or returns false. */
+bool cluster_nodes_next_replica(struct slice *nodes, struct slice master_id,
+    struct slice *id, char endpoint[REDIS_ADDRESS_ENDPOINT_BYTES_MAX]);
+
 #endif

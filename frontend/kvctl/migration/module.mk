@@ -28,6 +28,7 @@ $(call library,frontend/kvctl/migration,\
     redis_source.c\
     redis_target.c\
     replica_link.c\
+    source_replicas.c\
     spool.c\
     spool_piece.c\
     spool_reader.c\

@@ -53,10 +53,15 @@ write_gate_shut(struct write_gate *gate, struct error *err)
 {
 	enum status status = refuse(gate, err);
 
-	if (status != STATUS_INVALID)
+	if (status == STATUS_INVALID) {
+		gate->is_long = true;
+		status = pause_for(gate, LONG_MS, err);
+	}
+	if (status != STATUS_OK)
 		return status;
-	gate->is_long = true;
-	return pause_for(gate, LONG_MS, err);
+	gate->has_shut_replicas = true;
+	source_replicas_refuse_writes(&gate->replicas);
+	return STATUS_OK;
 }
 
 enum status
@@ -73,6 +78,9 @@ write_gate_open(struct write_gate *gate, struct error *err)
 {
 	enum status status = STATUS_OK;
 
+	if (gate->has_shut_replicas && !gate->was_refusing)
+		source_replicas_allow_writes(&gate->replicas);
+	gate->has_shut_replicas = false;
 	if (gate->is_refusing && !gate->was_refusing)
 		status = redis_source_allow_writes(gate->source, err);
 	gate->is_refusing = false;
@@ -82,4 +90,17 @@ write_gate_open(struct write_gate *gate, struct error *err)
 		return status;
 	}
 	return write_gate_let_go(gate, err);
+}
+
+/* The master is last, because its setting makes the next run try again. */
+enum status
+write_gate_restore(struct redis_source *source,
+    void (*report)(const char *format, ...) PRINTF_LIKE(1, 2),
+    struct error *err)
+{
+	struct source_replicas replicas = {.master = source, .report = report};
+
+	source_replicas_allow_writes(&replicas);
+	source_replicas_deinit(&replicas);
+	return redis_source_allow_writes(source, err);
 }

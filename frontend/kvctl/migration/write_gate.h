@@ -13,15 +13,19 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
-
-struct redis_source;
+#include "frontend/kvctl/migration/source_replicas.h"
 
 /* A pause ends after this time unless it is renewed. */
 #define WRITE_GATE_HOLD_MS 5000
 
-/* Zeroed but for `source`, `was_refusing` and `must_not_pause`: open. */
+/*
+ * Zeroed but for `source`, `was_refusing` and `must_not_pause`: open. A gate
+ * that is to be shut also needs `replicas`, which the caller frees.
+ */
 struct write_gate {
 	struct redis_source *source;
+	struct source_replicas replicas;
+	bool has_shut_replicas;
 	uint64_t closed_ms; /* by the monotonic clock; 0: it is open */
 	uint64_t renewed_ms;
 	bool has_waiting; /* writes, which can be let go */
@@ -35,7 +39,7 @@ struct write_gate {
 enum status
 write_gate_hold(struct write_gate *gate, struct error *err) MUST_CHECK;
 
-/* No write is taken from now on, whatever becomes of us. */
+/* The source and its replicas refuse writes, also after kvctl has exited. */
 enum status
 write_gate_shut(struct write_gate *gate, struct error *err) MUST_CHECK;
 
@@ -46,5 +50,10 @@ write_gate_let_go(struct write_gate *gate, struct error *err) MUST_CHECK;
 /* Restores the source's settings, and lets paused writes continue. */
 enum status
 write_gate_open(struct write_gate *gate, struct error *err) MUST_CHECK;
+
+/* Restores the settings that an earlier process has changed, on replicas too. */
+enum status write_gate_restore(struct redis_source *source,
+    void (*report)(const char *format, ...) PRINTF_LIKE(1, 2),
+    struct error *err) MUST_CHECK;
 
 #endif
