@@ -39,9 +39,9 @@ $(call library,frontend/kvctl,\
     import/import_aof.c import/import_redis.c \
     import/import_scan.c import/import_verb.c \
     live/live_compare.c live/live_compare_chunks.c live/live_compare_large.c live/live_compare_libraries.c \
-    live/live_group.c live/live_import.c live/live_report.c live/live_snapshot.c \
+    live/live_documents.c live/live_group.c live/live_import.c live/live_report.c live/live_snapshot.c \
     live/live_switch.c live/redis_check.c live/source_check.c \
-    loader/import_run.c loader/import_targets.c \
+    loader/import_documents.c loader/import_run.c loader/import_targets.c \
     connect/crash_report.c node/doctor.c node/limit_verbs.c \
     node/index_verbs.c node/node_verbs.c node/worker_restart.c node/table_verbs.c node/user_verbs.c \
     shard/local_shard.c shard/shard_change.c \

@@ -11,10 +11,12 @@
 #include "frontend/kvctl/formats/aof_files.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/formats/import_contents.h"
+#include "frontend/kvctl/loader/import_documents.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/migration/deadline.h"
 #include "frontend/kvctl/migration/deadline_pass.h"
+#include "frontend/kvctl/migration/edited_documents.h"
 #include "frontend/kvctl/migration/import_mark.h"
 #include "frontend/kvctl/migration/target_marks.h"
 #include "frontend/kvctl/migration/redis_client.h"
@@ -36,6 +38,8 @@ struct aof_import {
 	uint64_t losses_left; /* keys and commands that may still be left out */
 	struct target_set targets;
 	struct stream_applier *applier;
+	struct edited_documents *edited;
+	struct doubtful_documents doubtful;
 	struct progress progress;
 
 	uint64_t keys; /* of the base */
@@ -260,6 +264,7 @@ do_files(struct aof_import *import, struct error *err)
 {
 	const struct stream_applier_options options = {
 	    .targets = &import->targets,
+	    .edited = import->edited,
 	    .is_aof = true,
 	    .skipped = import->kvctl->arguments->options[OPTION_SKIP],
 	    .losses_left = &import->losses_left};
@@ -311,7 +316,10 @@ finish(struct aof_import *import, struct error *err)
 		if (deadline_pass_run(&pass, err) != STATUS_OK)
 			return err->code;
 	}
-	if (target_set_check_shards(set, err) != STATUS_OK)
+	if (target_set_check_shards(set, err) != STATUS_OK ||
+	    import_documents_name(import->edited, &import->doubtful, err) !=
+		STATUS_OK ||
+	    edited_documents_discard(import->edited, err) != STATUS_OK)
 		return err->code;
 	return target_marks_delete(set, err);
 }
@@ -320,6 +328,8 @@ finish(struct aof_import *import, struct error *err)
 static enum exit_code
 report_result(const struct aof_import *import)
 {
+	enum exit_code code =
+	    import_documents_report(import->kvctl, &import->doubtful);
 	char left_out[200];
 
 	stream_applier_describe_left_out(
@@ -341,7 +351,9 @@ report_result(const struct aof_import *import)
 		    "%" PRIu64 " keys or commands were left out; the rest is "
 		    "imported",
 		    import->errors_max - import->losses_left);
-	return import_report_losses(import->kvctl, &import->base);
+	return import_report_losses(import->kvctl, &import->base) == EXIT_DONE
+	    ? code
+	    : EXIT_REFUSED;
 }
 
 /* Reads the whole AOF, before anything is written or deleted. */
@@ -377,7 +389,9 @@ run(struct aof_import *import)
 		code = write_base(import);
 	if (code != EXIT_DONE)
 		return code;
-	status = do_files(import, &err);
+	status = edited_documents_open(&import->targets, &import->edited, &err);
+	if (status == STATUS_OK)
+		status = do_files(import, &err);
 	if (status == STATUS_OK)
 		status = finish(import, &err);
 	progress_clear();
@@ -447,6 +461,7 @@ import_aof(const struct kvctl *kvctl, const char *path)
 	if (code == EXIT_DONE)
 		code = run(&import);
 	stream_applier_close(import.applier);
+	edited_documents_close(import.edited);
 	buffer_deinit(&import.bytes);
 	target_marks_discard_evicted(&import.targets);
 	target_set_deinit(&import.targets);

@@ -269,6 +269,11 @@ report(const struct comparison *comparison)
 	    count, (int)buffer_size(&text),
 	    (const char *)buffer_slice(&text).data, comparison->different);
 	buffer_deinit(&text);
+	if (comparison->pending > 0)
+		import_print("%" PRIu64
+			     " documents were just edited, and will be read "
+			     "again; they do not count as different",
+		    comparison->pending);
 	if (count == 0 && comparison->scanned > 0 &&
 	    comparison->live->compared < MYRIAD)
 		return kvctl_say(EXIT_REFUSED,
@@ -286,7 +291,8 @@ live_compare(struct live_import *live)
 	enum exit_code code;
 	struct error err;
 
-	if (redis_connect(&live->address, ANSWER_MS, &comparison.source,
+	if (live_documents_catch_up(live->group, &err) == STATUS_OK &&
+	    redis_connect(&live->address, ANSWER_MS, &comparison.source,
 		&err) == STATUS_OK &&
 	    compare_databases(&comparison, &page, &err) == STATUS_OK &&
 	    comparison_libraries(&comparison, &err) == STATUS_OK)

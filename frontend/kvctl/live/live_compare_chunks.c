@@ -7,6 +7,7 @@
 #include "common/os/clock.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/migration/deadline.h"
+#include "frontend/kvctl/migration/edited_documents.h"
 #include "frontend/kvctl/migration/redis_client.h"
 #include "frontend/kvctl/migration/redis_server.h"
 
@@ -208,10 +209,40 @@ has_just_expired(
 }
 
 static enum status
+compare_key(const struct chunk *chunk, const struct compared_key *key,
+    const struct compared_key *ours, struct error *err)
+{
+	struct comparison *comparison = chunk->comparison;
+	struct live_import *live = comparison->live;
+	uint64_t deadline_ms =
+	    has_expiretime(chunk) ? ours->deadline_ms : ours->deadline_ms != 0;
+	bool is_pending = false;
+
+	if (has_just_expired(key, ours) ||
+	    (ours->digest == key->digest && deadline_ms == key->deadline_ms))
+		return STATUS_OK;
+	if (live_documents_pending(live) > 0 &&
+	    edited_documents_have(live->documents.edited, comparison->target,
+		key->key, &is_pending, err) != STATUS_OK)
+		return err->code;
+	if (is_pending)
+		comparison->pending++;
+	else if (ours->digest != key->digest)
+		comparison_report_value(comparison, key);
+	else if (name_key(comparison, key->key))
+		fprintf(stderr,
+		    "expires at %" PRIu64 " on the source, but at %" PRIu64
+		    " on the node\n",
+		    key->deadline_ms, deadline_ms);
+	return STATUS_OK;
+}
+
+static enum status
 compare_chunk(struct chunk *chunk, struct error *err)
 {
 	struct comparison *comparison = chunk->comparison;
 	const struct redis_reply *at;
+	struct compared_key ours[CHUNK_KEYS];
 	bool is_reached = false;
 
 	while (!is_reached)
@@ -223,24 +254,15 @@ compare_chunk(struct chunk *chunk, struct error *err)
 		read_node, chunk, err) != STATUS_OK)
 		return err->code;
 	at = redis_reply_first(chunk->node_reply);
+	/* compare_key() may use the link, which frees this reply. */
 	for (uint32_t i = 0; i < chunk->count; i++) {
-		const struct compared_key *key = &chunk->keys[i];
-		struct compared_key ours = *key;
-
-		parse_state(chunk, &at, true, &ours);
-		if (has_just_expired(key, &ours))
-			continue;
-		if (!has_expiretime(chunk))
-			ours.deadline_ms = ours.deadline_ms != 0;
-		if (ours.digest != key->digest)
-			comparison_report_value(comparison, key);
-		else if (ours.deadline_ms != key->deadline_ms &&
-		    name_key(comparison, key->key))
-			fprintf(stderr,
-			    "expires at %" PRIu64
-			    " on the source, but at %" PRIu64 " on the node\n",
-			    key->deadline_ms, ours.deadline_ms);
+		ours[i] = chunk->keys[i];
+		parse_state(chunk, &at, true, &ours[i]);
 	}
+	for (uint32_t i = 0; i < chunk->count; i++)
+		if (compare_key(chunk, &chunk->keys[i], &ours[i], err) !=
+		    STATUS_OK)
+			return err->code;
 	return STATUS_OK;
 }
 

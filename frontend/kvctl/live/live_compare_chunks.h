@@ -36,6 +36,7 @@ struct comparison {
 	unsigned unrelated; /* reads in a row with another replication id */
 	uint64_t scanned; /* keys of the source, in the sample or not */
 	uint64_t keys[KIND_COUNT];
+	uint64_t pending; /* differ only until they are read again */
 	uint64_t different;
 };
 

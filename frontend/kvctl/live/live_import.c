@@ -4,6 +4,7 @@
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/migration/deadline.h"
 #include "frontend/kvctl/migration/deadline_pass.h"
+#include "frontend/kvctl/migration/document_reader.h"
 #include "frontend/kvctl/migration/replica_link.h"
 
 #define TURN_MS 200
@@ -13,10 +14,10 @@
 
 /* -- The stream -- */
 
-static void
-enter_stream(struct live_import *live)
+static enum status
+enter_stream(struct live_import *live, struct error *err)
 {
-	const struct stream_applier_options options = {
+	struct stream_applier_options options = {
 	    .targets = &live->targets,
 	    .skipped = live->kvctl->arguments->options[OPTION_SKIP],
 	    .skips_libraries = !live_import_takes_libraries(live),
@@ -24,11 +25,16 @@ enter_stream(struct live_import *live)
 	};
 	const struct import_mark mark = live_import_mark(live);
 
+	if (live_documents_open(live, err) != STATUS_OK)
+		return err->code;
+	options.edited = live->documents.edited;
+	options.reader = live->documents.reader;
 	live->applier = stream_applier_create(&options);
 	live->received_ms = clock_wall_ms(&clock_system);
 	live->dropped = mark.position;
 	spool_reader_init(
 	    &live->reader, live->spool, &mark.copy, mark.position);
+	return STATUS_OK;
 }
 
 void
@@ -36,6 +42,7 @@ live_import_leave_stream(struct live_import *live)
 {
 	char left_out[200];
 
+	live_documents_close(live);
 	if (live->applier == NULL)
 		return;
 	stream_applier_describe_left_out(
@@ -65,10 +72,8 @@ settle(struct live_import *live, struct error *err)
 		extent = spool_look(live->spool);
 		if (mark.phase == IMPORT_FOLLOWING && !live->needs_snapshot &&
 		    extent.id[0] != '\0' &&
-		    copy_name_equal(&mark.copy, &extent.copy)) {
-			enter_stream(live);
-			return STATUS_OK;
-		}
+		    copy_name_equal(&mark.copy, &extent.copy))
+			return enter_stream(live, err);
 		if (extent.has_copy)
 			status =
 			    live_import_load_snapshot(live, &extent.copy, err);
@@ -88,6 +93,7 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 {
 	struct replica_state state;
 	struct spool_extent extent;
+	bool has_worked;
 
 	/* Data that has not arrived yet is received after this time. */
 	live->received_ms = clock_wall_ms(&clock_system);
@@ -105,8 +111,11 @@ catch_up(struct live_import *live, uint64_t timeout_ms, struct error *err)
 	replica_link_look(live->link, &state);
 	if (state.phase == REPLICA_FAILED)
 		return error_copy(err, &state.failure);
-	spool_await(
-	    live->spool, &live->reader.copy, live->reader.position, timeout_ms);
+	if (live_documents_step(live, &has_worked, err) != STATUS_OK)
+		return err->code;
+	if (!has_worked)
+		spool_await(live->spool, &live->reader.copy,
+		    live->reader.position, timeout_ms);
 	return STATUS_OK;
 }
 
@@ -125,6 +134,11 @@ step(struct live_import *live, uint64_t timeout_ms, struct error *err)
 	if (spool_reader_next(&live->reader, &live->bytes, &live->received_ms,
 		err) != STATUS_OK)
 		return err->code;
+	if (live->documents.reader != NULL) {
+		const struct spool_extent extent = spool_look(live->spool);
+
+		document_reader_set_id(live->documents.reader, extent.id);
+	}
 	if (buffer_size(&live->bytes) == before)
 		return catch_up(live, timeout_ms, err);
 	/* --rate does not apply while clients wait. */
@@ -332,8 +346,8 @@ live_import_drain(struct live_import *live, struct error *err)
 		return err->code;
 	if (live_import_mark(live).phase != IMPORT_FOLLOWING)
 		return STATUS_OK;
-	enter_stream(live);
-	if (stream_applier_review_failures(live->applier, err) != STATUS_OK)
+	if (enter_stream(live, err) != STATUS_OK ||
+	    stream_applier_review_failures(live->applier, err) != STATUS_OK)
 		return err->code;
 	while (live->reader.position < extent.end)
 		if (step(live, 0, err) != STATUS_OK)

@@ -17,6 +17,7 @@
 #include "common/os/path.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/progress.h"
+#include "frontend/kvctl/loader/import_documents.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/migration/cluster_layout.h"
 #include "frontend/kvctl/migration/redis_address.h"
@@ -29,6 +30,19 @@
 
 struct live_group;
 struct replica_link;
+
+/* The JSON documents that the stream has edited, and the passes over them. */
+struct live_documents {
+	struct edited_documents *edited;
+	struct document_reader *reader; /* NULL with --finish */
+	bool is_last_page; /* the reader has the last page of a pass */
+	unsigned passes_awaited; /* by a cutover or a comparison */
+	uint64_t reading_ms; /* spent in this pass */
+	uint64_t read_bytes; /* in all passes */
+	uint64_t resume_ms; /* after a pass or a failure */
+	struct backoff backoff;
+	bool has_warned; /* that the source forbids the reads */
+};
 
 struct live_import {
 	const struct kvctl *kvctl;
@@ -56,6 +70,7 @@ struct live_import {
 
 	/* Behind the copy: */
 	struct stream_applier *applier; /* NULL: there is none yet */
+	struct live_documents documents;
 	struct spool_reader reader;
 	struct buffer bytes;
 	uint64_t received_ms; /* when the last of these came */
@@ -77,6 +92,8 @@ struct live_group {
 	char folder[PATH_BYTES_MAX]; /* of a cluster: has the shards' spools */
 	struct live_import *imports;
 	unsigned count;
+	struct doubtful_documents doubtful; /* at the end of the imports */
+	bool extends_pause; /* until all edited documents are read */
 	uint64_t shown_ms;
 	bool has_finish_hint; /* was printed for this outage of a source */
 };
@@ -131,6 +148,31 @@ enum status live_compare_parse(
 
 /* Prints the number of keys by type. Returns REFUSED if any differ. */
 enum exit_code live_compare(struct live_import *live);
+
+/* -- live_documents.c -- */
+
+enum status
+live_documents_open(struct live_import *live, struct error *err) MUST_CHECK;
+void live_documents_close(struct live_import *live);
+
+/* Returns an upper bound of the documents that will be read again. */
+uint64_t live_documents_pending(const struct live_import *live);
+
+/* Reads some documents, if that is due. The applier must be flushed. */
+enum status live_documents_step(
+    struct live_import *live, bool *has_worked, struct error *err) MUST_CHECK;
+
+/* Reads all edited documents, and repeats that while it gets quicker. */
+enum status
+live_documents_catch_up(struct live_group *group, struct error *err) MUST_CHECK;
+
+/* Returns INVALID for an ambiguous edit at a source that forbids the reads. */
+enum status
+live_documents_check(struct live_import *live, struct error *err) MUST_CHECK;
+
+/* Names the documents that remain doubtful, and deletes their record. */
+enum status
+live_documents_end(struct live_import *live, struct error *err) MUST_CHECK;
 
 /* -- live_import.c -- */
 

@@ -69,6 +69,7 @@ struct summary {
 	uint64_t commands;
 	uint64_t split;
 	uint64_t keys;
+	uint64_t documents; /* to be read again */
 	bool is_copied;
 };
 
@@ -90,6 +91,7 @@ summarize(const struct live_group *group, struct summary *out)
 			    stream_applier_count(live->applier);
 
 			out->commands += counts.commands;
+			out->documents += live_documents_pending(live);
 			out->split += counts.split;
 		}
 		if (live->link != NULL && out->link.phase == REPLICA_FOLLOWING)
@@ -108,13 +110,13 @@ show_json(const struct summary *sum)
 	    [REPLICA_FAILED] = "failed",
 	};
 
-	output_json(json_pack("{s:s, s:b, s:I, s:f, s:I, s:I, s:I, s:I}",
+	output_json(json_pack("{s:s, s:b, s:I, s:f, s:I, s:I, s:I, s:I, s:I}",
 	    "link", phases[sum->link.phase], "copied", sum->is_copied,
 	    "behind_bytes", (json_int_t)sum->lag.bytes, "behind_seconds",
 	    (double)sum->lag.ms / 1000, "commands", (json_int_t)sum->commands,
 	    "copy_bytes", (json_int_t)sum->link.copy_bytes, "keys",
-	    (json_int_t)sum->keys, "split_transactions",
-	    (json_int_t)sum->split));
+	    (json_int_t)sum->keys, "split_transactions", (json_int_t)sum->split,
+	    "pending_documents", (json_int_t)sum->documents));
 }
 
 static void
@@ -129,6 +131,10 @@ show_text(const struct summary *sum)
 		    sum->commands);
 	else
 		buffer_printf(&text, "%" PRIu64 " keys written", sum->keys);
+	if (sum->documents > 0)
+		buffer_printf(&text,
+		    ", up to %" PRIu64 " documents to read again",
+		    sum->documents);
 	if (sum->split > 0)
 		buffer_printf(&text,
 		    ", %" PRIu64 " transactions split between shards",

@@ -23,7 +23,7 @@ live_import_is_mark(const void *context, struct slice key)
 	const struct live_import *live = context;
 	const char *range = strchr(live->mark_key, '#');
 
-	if (!slice_starts_with(key, slice_of_string(IMPORT_MARK_PREFIX)))
+	if (!import_key_is_reserved(key))
 		return false;
 	FOR_EACH_IMPORT(other, live->group)
 		if (target_marks_have(&other->targets, key))

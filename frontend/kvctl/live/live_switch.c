@@ -85,6 +85,20 @@ read_master_offset(
 	return STATUS_OK;
 }
 
+/*
+ * Clients may edit more documents at once than can be read in REST_MS. Further
+ * attempts would fail too, so the pause lasts while the reads make progress.
+ */
+static enum status
+extend_pause(struct live_import *live, struct error *err)
+{
+	FOR_EACH_IMPORT(other, live->group)
+		if (write_gate_hold(&other->gate, err) != STATUS_OK)
+			return err->code;
+	live->patience_ms = moment_ms() + REST_MS;
+	return STATUS_OK;
+}
+
 /* Has all written that the source has done by now; TIMEOUT: it takes long. */
 static enum status
 take_rest(struct live_import *live, struct error *err)
@@ -99,13 +113,18 @@ take_rest(struct live_import *live, struct error *err)
 		/* Offsets of a restarted source are those of another stream. */
 		bool is_same_stream = strcmp(extent.id, source.id) == 0 &&
 		    copy_name_equal(&extent.copy, &live->reader.copy);
+		uint64_t read_bytes = live->documents.read_bytes;
 
 		if (live_import_step(live, TURN_MS, err) != STATUS_OK)
 			return err->code;
-		if (is_same_stream &&
+		if (is_same_stream && live_documents_pending(live) == 0 &&
 		    stream_applier_count(live->applier).position >=
 			source.offset)
-			return STATUS_OK;
+			return live_documents_check(live, err);
+		if (live->group->extends_pause &&
+		    live->documents.read_bytes > read_bytes &&
+		    extend_pause(live, err) != STATUS_OK)
+			return err->code;
 		if (kvctl_is_interrupted())
 			return error_set(err, STATUS_SHUTDOWN, "interrupted");
 		if (moment_ms() <= live->patience_ms)
@@ -158,9 +177,13 @@ stand_still(struct live_group *group, struct error *err)
 			if (live_import_step_all(group, err) != STATUS_OK)
 				return err->code;
 		} while (is_lagging(group) && !kvctl_is_interrupted());
-		if (for_all(group, pause_writes, err) != STATUS_OK)
+		if (live_documents_catch_up(group, err) != STATUS_OK ||
+		    for_all(group, live_documents_check, err) != STATUS_OK ||
+		    for_all(group, pause_writes, err) != STATUS_OK)
 			return err->code;
 		status = for_all(group, take_rest, err);
+		/* The first attempt may have met a backlog of the stream. */
+		group->extends_pause = true;
 		if (status != STATUS_OK)
 			FOR_EACH_IMPORT(live, group)
 				reopen(live);
@@ -281,7 +304,7 @@ live_import_finish(struct live_group *group)
 	import_print("done: keys expire at their true deadlines again, and "
 		     "the import from %s has ended",
 	    group->address.endpoint);
-	return EXIT_DONE;
+	return import_documents_report(group->imports->kvctl, &group->doubtful);
 }
 
 /* Fails if the source still has the data, and so may have newer writes. */
@@ -319,7 +342,8 @@ live_import_finish_alone(struct live_group *group)
 		    "and the key range with which it was started",
 		    group->address.endpoint);
 	if (for_all(group, check_source_is_lost, &err) != STATUS_OK ||
-	    for_all(group, live_import_drain, &err) != STATUS_OK)
+	    for_all(group, live_import_drain, &err) != STATUS_OK ||
+	    for_all(group, live_documents_end, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	FOR_EACH_IMPORT(live, group) {
 		is_whole &= live_import_mark(live).phase == IMPORT_FOLLOWING;
@@ -475,7 +499,8 @@ live_import_switch(struct live_group *group)
 	    await_clients(group, &err) != STATUS_OK ||
 	    for_all(group, refuse_writes, &err) != STATUS_OK ||
 	    for_all(group, apply_last_writes, &err) != STATUS_OK ||
-	    live_group_check_layout(group, &err) != STATUS_OK)
+	    live_group_check_layout(group, &err) != STATUS_OK ||
+	    for_all(group, live_documents_end, &err) != STATUS_OK)
 		return go_back(group, &err);
 	if (for_all(group, record_decision, &err) != STATUS_OK)
 		return kvctl_say(EXIT_OUTCOME_UNKNOWN,

@@ -1,7 +1,9 @@
 #include "frontend/kvctl/live/source_check.h"
 
 #include "frontend/kvctl/loader/import_run.h"
+#include "frontend/kvctl/migration/document_reader.h"
 #include "frontend/kvctl/migration/redis_address.h"
+#include "frontend/kvctl/migration/redis_reply.h"
 #include "frontend/kvctl/migration/redis_source.h"
 
 /* A full cache may give up this share of maxmemory to the backlog. */
@@ -83,6 +85,22 @@ source_check_cutover(struct redis_source *source,
 	return STATUS_OK;
 }
 
+/* A source without the JSON module replies with another error. */
+static enum status
+check_document_reads(struct redis_source *source, struct error *err)
+{
+	if (redis_source_call(source, err, "JSON.GET kvctl:check") !=
+		STATUS_OK &&
+	    source->reply == NULL)
+		return err->code;
+	if (slice_starts_with(source->reply->text, slice_of_string("NOPERM")))
+		import_print(
+		    "note: %s refuses JSON.GET; if clients edit documents, the "
+		    "import needs " DOCUMENT_READER_RIGHTS,
+		    source->address->endpoint);
+	return STATUS_OK;
+}
+
 enum status
 source_check_later_steps(struct redis_source *source,
     const struct source_facts *facts, struct error *err)
@@ -116,5 +134,5 @@ source_check_later_steps(struct redis_source *source,
 			import_print("note: %s refuses %s",
 			    source->address->endpoint, rights[i].note);
 	}
-	return STATUS_OK;
+	return check_document_reads(source, err);
 }

@@ -67,6 +67,7 @@ command_batch_name(
 	size_t consumed;
 	size_t wanted;
 	size_t used = 0;
+	uint32_t first = 0;
 	struct error err;
 
 	resp_parser_init(&parser, SIZE_MAX / 2, SIZE_MAX / 2);
@@ -74,11 +75,15 @@ command_batch_name(
 		   &wanted, &err) == RESP_PARSED_COMMAND &&
 	    index-- > 0)
 		rest = slice_of(rest.data + consumed, rest.size - consumed);
-	for (uint32_t i = 0; index == UINT32_MAX && i < parser.count && i < 3;
-	     i++) {
+	/* The arguments of edit_script.h begin with the source's command. */
+	if (index == UINT32_MAX && parser.count > 3 &&
+	    slice_equal(parser.arguments[0], slice_of_string("EVALSHA")))
+		first = 3;
+	for (uint32_t i = first;
+	     index == UINT32_MAX && i < parser.count && i < first + 3; i++) {
 		struct slice word = parser.arguments[i];
 
-		if (i > 0 && used + 1 < size)
+		if (i > first && used + 1 < size)
 			out[used++] = ' ';
 		for (size_t at = 0;
 		     at < word.size && at < 40 && used + 1 < size; at++)

@@ -21,6 +21,7 @@ static const struct row {
 	{name, NULL, {keys}},
 #include "frontend/redis/table/redis_commands.def"
     /* The node lacks these commands. */
+    {"json.numpowby", NULL, {{USE_RW, SPEC_RANGE, 1, 1, 1}}},
     {"xnack", NULL, {{USE_RW, SPEC_RANGE, 1, 1, 1}}},
     {"restore-asking", NULL, {{USE_OW, SPEC_RANGE, 1, 1, 1}}},
 };

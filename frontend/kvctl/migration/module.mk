@@ -6,9 +6,14 @@ $(call library,frontend/kvctl/migration,\
     deadline.c\
     deadline_pass.c\
     document_digest.c\
+    document_reader.c\
+    edit_commands.c\
+    edit_script.c\
+    edited_documents.c\
     export_progress.c\
     function_libraries.c\
     import_mark.c\
+    json_edit.c\
     key_range.c\
     node_command.c\
     node_link.c\
@@ -38,13 +43,14 @@ $(call library,frontend/kvctl/migration,\
     target_stream.c\
     value_digest.c\
     write_gate.c,\
-    common/base common/codec common/document common/os common/shard common/tls common/types frontend/protocol frontend/client frontend/redis/protocol frontend/redis/table,)
+    common/base common/codec common/document common/os common/shard common/tls common/types frontend/protocol frontend/client frontend/redis/protocol frontend/redis/table,-lcrypto)
 $(call unit_tests,frontend/kvctl/migration,\
     test_backoff\
     test_change_set\
     test_cluster_layout\
     test_deadline\
     test_export_progress\
+    test_json_edit\
     test_key_range\
     test_node_command\
     test_redis_address\

@@ -304,8 +304,8 @@ command_split_init(
 	*split = (struct command_split){.whole = whole,
 	    .keys = command_find_keys(whole->words, whole->count)};
 	/* An AOF can have a command with any arguments. */
-	return command_names_have("DEL UNLINK MSET MSETNX MSETEX JSON.MSET",
-		   whole->words[0]) &&
+	return command_names_have(
+		   "DEL UNLINK MSET MSETNX MSETEX", whole->words[0]) &&
 	    keys->step > 0 && (keys->end - keys->first) % keys->step == 0 &&
 	    keys->first + keys->step + whole->count - keys->end <=
 	    sizeof(split->words) / sizeof(split->words[0]);

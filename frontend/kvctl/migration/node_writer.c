@@ -476,6 +476,9 @@ send_transaction(const struct commit *commit, struct redis_client *client,
 	redis_client_send_line(
 	    client, "SELECT %d", transaction->first_database);
 	redis_client_send_line(client, "MULTI");
+	if (transaction->script != NULL)
+		redis_client_send_on(
+		    client, slice_of_string(transaction->script), "EVAL @ 0");
 	for (; rest.size > SEND_BYTES; rest = text_behind(rest, SEND_BYTES)) {
 		redis_client_send_encoded(
 		    client, slice_of(rest.data, SEND_BYTES));
@@ -485,7 +488,7 @@ send_transaction(const struct commit *commit, struct redis_client *client,
 	redis_client_send_encoded(client, rest);
 	redis_client_send_with(
 	    client, WORDS(key, buffer_slice(&commit->mark_text)), "SET");
-	*count = transaction->count + 2;
+	*count = (transaction->script != NULL) + transaction->count + 2;
 	if (transaction->last_database != commit->writer->mark_database) {
 		redis_client_send_with(client, WORDS(key, key),
 		    "COPY @ @ DB %d REPLACE", commit->writer->mark_database);
@@ -494,6 +497,17 @@ send_transaction(const struct commit *commit, struct redis_client *client,
 	}
 	redis_client_send_line(client, "EXEC");
 	return STATUS_OK;
+}
+
+/* Converts the index of a reply into that of the caller's command. */
+static uint32_t
+command_index(const struct transaction *transaction, uint32_t index)
+{
+	uint32_t first = transaction->script != NULL;
+
+	return index >= first && index - first < transaction->count
+	    ? index - first
+	    : UINT32_MAX;
 }
 
 /* Returns OK without `is_committed` if a client has written the mark. */
@@ -513,8 +527,7 @@ run_transaction(
 	    STATUS_OK) {
 		transaction->failed_count =
 		    err->code == STATUS_INVALID && reply != NULL;
-		transaction->failed_index =
-		    index < transaction->count ? index : UINT32_MAX;
+		transaction->failed_index = command_index(transaction, index);
 		return err->code;
 	}
 	transaction->is_committed = reply->type == REDIS_REPLY_ARRAY;
@@ -523,7 +536,8 @@ run_transaction(
 	for (uint32_t i = 0; i < count; i++, reply = redis_reply_next(reply))
 		if (reply->type == REDIS_REPLY_ERROR &&
 		    transaction->failed_count++ == 0) {
-			transaction->failed_index = i;
+			transaction->failed_index =
+			    command_index(transaction, i);
 			error_set(err, STATUS_INVALID, "%.*s",
 			    (int)reply->text.size,
 			    (const char *)reply->text.data);
@@ -571,8 +585,14 @@ try_commit(void *context, struct redis_client *client, struct error *err)
 			transaction->is_committed = mark->text.size == 0;
 		} else if (slice_equal(
 			       mark->text, buffer_slice(&commit->mark_text))) {
-			/* An attempt with an unknown outcome has committed. */
-			transaction->is_committed = true;
+			/*
+			 * An attempt with an unknown outcome has committed,
+			 * unless the commands do not advance the mark, as when
+			 * they store documents that were read again.
+			 */
+			transaction->is_committed = transaction->count == 0 ||
+			    !slice_equal(
+				mark->text, buffer_slice(&writer->mark_text));
 		} else if (!slice_equal(
 			       mark->text, buffer_slice(&writer->mark_text))) {
 			return explain_mark(writer, mark->text, err);

@@ -79,6 +79,7 @@ node_writer_load_mark(struct node_writer *writer, struct error *err) MUST_CHECK;
 struct transaction {
 	struct slice commands; /* encoded */
 	uint32_t count;
+	const char *script; /* that they call by EVALSHA, or NULL */
 	int first_database; /* in which the commands begin ... */
 	int last_database; /* ... and end */
 	const struct import_mark *mark; /* after them */
@@ -92,6 +93,7 @@ struct transaction {
 /*
  * Returns INVALID if the node refuses the transaction, or if some commands of a
  * committed one fail. Returns SHUTDOWN if the node has another mark, or none.
+ * Commands that leave the mark as it is must be idempotent.
  */
 enum status node_writer_commit(struct node_writer *writer,
     struct transaction *transaction, struct error *err) MUST_CHECK;

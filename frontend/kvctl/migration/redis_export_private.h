@@ -84,7 +84,7 @@ static inline bool
 redis_export_is_data(struct slice key)
 {
 	return !slice_starts_with(key, slice_of_string(EXPORT_KEY)) &&
-	    !slice_starts_with(key, slice_of_string(IMPORT_MARK_PREFIX));
+	    !import_key_is_reserved(key);
 }
 
 /* -- redis_export.c -- */

@@ -9,6 +9,11 @@
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
+#include "common/command/limits.h"
+#include "frontend/kvctl/migration/document_reader.h"
+#include "frontend/kvctl/migration/edit_commands.h"
+#include "frontend/kvctl/migration/json_edit.h"
+#include "frontend/kvctl/migration/redis_client.h"
 #include "frontend/kvctl/migration/target_marks.h"
 #include "frontend/kvctl/migration/target_stream.h"
 #include "frontend/redis/protocol/resp_parser.h"
@@ -16,6 +21,7 @@
 /* The number of skipped commands that are reported by name. */
 #define LEFT_OUT_MAX 16
 #define NAME_BYTES_MAX 24
+#define KEY_BYTES_SHOWN 100
 /* The limits of a node. */
 #define ARGUMENT_BYTES_MAX (64u << 20)
 #define REQUEST_BYTES_MAX (65u << 20)
@@ -65,6 +71,7 @@ stream_applier_create(const struct stream_applier_options *options)
 	    .losses_left = options->losses_left,
 	    .safe_ms = mark.horizon_ms};
 	memcpy(applier->state.id, mark.id, sizeof(mark.id));
+	edit_script_digest(applier->state.script_digest);
 	applier->horizon_ms = mark.horizon_ms;
 	applier->position = applier->parsed = mark.position;
 	applier->database = mark.database;
@@ -146,6 +153,76 @@ stream_applier_flush(struct stream_applier *applier, struct error *err)
 {
 	for (unsigned i = 0; i < applier->count; i++)
 		if (target_stream_flush(&applier->streams[i], err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
+/* -- Documents that were read again -- */
+
+static void
+add_document(struct target_stream *stream, const struct document_read *read,
+    uint64_t horizon_ms)
+{
+	char digits[DECIMAL_BYTES_MAX];
+	struct slice deadline = slice_of(digits,
+	    decimal_format(
+		(int64_t)deadline_of(read->deadline_ms, horizon_ms), digits));
+
+	if (buffer_size(&read->text) > 0)
+		target_stream_add(stream,
+		    WORDS(slice_of_string("JSON.SET"), read->key,
+			slice_of_string("$"), buffer_slice(&read->text)));
+	if (!read->exists)
+		target_stream_add(
+		    stream, WORDS(slice_of_string("DEL"), read->key));
+	else if (read->deadline_ms == 0)
+		target_stream_add(
+		    stream, WORDS(slice_of_string("PERSIST"), read->key));
+	else
+		target_stream_add(stream,
+		    WORDS(slice_of_string("PEXPIREAT"), read->key, deadline));
+}
+
+static enum status
+store_document(struct stream_applier *applier, const struct document_read *read,
+    struct error *err)
+{
+	const struct target_set *set = applier->options.targets;
+	const struct import_target *target =
+	    target_set_find(set, read->database, read->key);
+	struct target_stream *stream = &applier->streams[target - set->targets];
+
+	if (target_stream_select(stream, (int)read->database, err) != STATUS_OK)
+		return err->code;
+	if (buffer_size(&read->text) < VALUE_BYTES_MAX) {
+		add_document(stream, read, applier->horizon_ms);
+	} else {
+		error_set(err, STATUS_INVALID,
+		    "the document %.*s has grown to %zu bytes; the limit is %u",
+		    TEXT_SHOWN(read->key, KEY_BYTES_SHOWN),
+		    buffer_size(&read->text), VALUE_BYTES_MAX - 1);
+		if (!target_stream_accepts_loss(stream, 1, err))
+			return err->code;
+	}
+	/* If --max-errors drops this unit, the key still leaves the record. */
+	(void)target_stream_end_unit(stream);
+	target_stream_add(stream,
+	    WORDS(slice_of_string("HDEL"), slice_of_string(target->edits_key),
+		read->key));
+	return target_stream_end_unit(stream) ? target_stream_flush(stream, err)
+					      : STATUS_OK;
+}
+
+enum status
+stream_applier_store_documents(
+    struct stream_applier *applier, struct error *err)
+{
+	struct document_reader *reader = applier->options.reader;
+	const struct document_read *read;
+
+	while (reader != NULL &&
+	    (read = document_reader_next(reader, applier->position)) != NULL)
+		if (store_document(applier, read, err) != STATUS_OK)
 			return err->code;
 	return STATUS_OK;
 }
@@ -255,9 +332,10 @@ refuse_command(struct stream_applier *applier, struct slice name,
 
 /* Adds a command for the target that has the key. */
 static enum status
-add_for_key(struct stream_applier *applier, struct slice key,
-    const struct slice *words, size_t count, struct error *err)
+add_for_key(void *context, struct slice key, const struct slice *words,
+    size_t count, struct error *err)
 {
+	struct stream_applier *applier = context;
 	const struct target_set *set = applier->options.targets;
 	int database = node_database(applier);
 	const struct import_target *target =
@@ -291,13 +369,46 @@ add_by_key(struct stream_applier *applier, struct slice name, struct error *err)
 	return STATUS_OK;
 }
 
+static struct edit_output
+edit_output_of(struct stream_applier *applier)
+{
+	const struct stream_applier_options *options = &applier->options;
+
+	return (struct edit_output){.edited = options->edited,
+	    .targets = options->targets,
+	    .database = (unsigned)node_database(applier),
+	    .mode = options->reader != NULL
+		? document_reader_mode(options->reader)
+		: EDIT_MODE_REPLAY,
+	    .script_digest = applier->state.script_digest,
+	    .add = add_for_key,
+	    .context = applier};
+}
+
+static enum status
+add_json_edit(struct stream_applier *applier, struct error *err)
+{
+	const struct node_command *made = &applier->made;
+	struct edit_output output;
+
+	if (applier->options.reader != NULL)
+		document_reader_probe(applier->options.reader,
+		    (unsigned)node_database(applier), made->words[1]);
+	output = edit_output_of(applier);
+	return edit_commands_replay(&output, made->words, made->count, err);
+}
+
 static enum status
 add_write(struct stream_applier *applier, const struct stream_command *command,
     struct error *err)
 {
 	const struct node_command *made = &applier->made;
+	const struct edit_output output = edit_output_of(applier);
 	struct slice key = SLICE_EMPTY;
 
+	if (edit_commands_prepare(
+		&output, command->words, command->count, err) != STATUS_OK)
+		return err->code;
 	if (applier->options.targets->is_sharded &&
 	    node_database(applier) == 0 &&
 	    !command_has_one_slot(command->words, command->count, &key))
@@ -363,6 +474,9 @@ add_change(struct stream_applier *applier, const struct stream_command *command,
 	applier->state.holds_fields = made->timed.holds_fields;
 	if (use == COMMAND_OUTSIDE)
 		return STATUS_OK;
+	if (applier->options.reader != NULL)
+		document_reader_see(applier->options.reader,
+		    (unsigned)node_database(applier), command);
 	if (use == COMMAND_CLEARS && !applier->state.is_in_multi)
 		return flush_databases(applier, true, err);
 	if (use != COMMAND_WRITTEN)
@@ -370,6 +484,8 @@ add_change(struct stream_applier *applier, const struct stream_command *command,
 		    applier, name, "also affects keys outside the import", err);
 	if (set->is_sharded && command_names_have("FLUSHALL FLUSHDB", name))
 		return flush_databases(applier, false, err);
+	if (json_command_edits(made->words, made->count))
+		return add_json_edit(applier, err);
 	if (!slice_is_word(name, "FUNCTION"))
 		return add_write(applier, command, err);
 	for (unsigned i = 0; i < applier->count; i++)
@@ -439,6 +555,8 @@ add(struct stream_applier *applier, const struct stream_command *command,
 	applier->state.database = applier->database;
 	for (unsigned i = 0; i < applier->count; i++)
 		is_full |= target_stream_end_unit(&applier->streams[i]);
+	if (stream_applier_store_documents(applier, err) != STATUS_OK)
+		return err->code;
 	return is_full ? stream_applier_flush(applier, err) : STATUS_OK;
 }
 

@@ -23,11 +23,15 @@
 #include "common/base/buffer.h"
 #include "common/base/status.h"
 
+struct document_reader;
+struct edited_documents;
 struct stream_applier;
 struct target_set;
 
 struct stream_applier_options {
 	struct target_set *targets; /* NULL: only checks the syntax */
+	struct edited_documents *edited; /* of those targets */
+	struct document_reader *reader; /* NULL: there is no source to read */
 	const char *skipped; /* names with commas between; NULL: none */
 	bool skips_libraries; /* leaves out FUNCTION */
 	bool is_aof; /* which has annotations such as "#TS:1700000000" */
@@ -74,6 +78,13 @@ enum status stream_applier_take(struct stream_applier *applier,
  * UINT64_MAX is none. Returns false if the stream has passed that offset.
  */
 bool stream_applier_set_stop(struct stream_applier *applier, uint64_t offset);
+
+/*
+ * Queues the reader's results that are due, as stream_applier_take() does after
+ * each command. Must not be called within a MULTI.
+ */
+enum status stream_applier_store_documents(
+    struct stream_applier *applier, struct error *err) MUST_CHECK;
 
 /* Writes what waits, but for an unfinished MULTI. */
 enum status stream_applier_flush(

@@ -36,8 +36,13 @@ target_marks_key(const struct import_target *target, const char *name,
 enum status
 target_marks_load(struct target_set *set, const char *name, struct error *err)
 {
+	char edits_name[IMPORT_MARK_KEY_BYTES];
+
+	snprintf(edits_name, sizeof(edits_name), IMPORT_EDITS_PREFIX "%s",
+	    name + strlen(IMPORT_MARK_PREFIX));
 	FOR_EACH_TARGET(target, set) {
 		target_marks_key(target, name, target->writer.mark_key);
+		target_marks_key(target, edits_name, target->edits_key);
 		if (node_writer_load_mark(&target->writer, err) != STATUS_OK)
 			return err->code;
 	}
@@ -77,7 +82,9 @@ bool
 target_marks_have(const struct target_set *set, struct slice key)
 {
 	FOR_EACH_TARGET(target, set)
-		if (slice_equal(key, slice_of_string(target->writer.mark_key)))
+		if (slice_equal(
+			key, slice_of_string(target->writer.mark_key)) ||
+		    slice_equal(key, slice_of_string(target->edits_key)))
 			return true;
 	return false;
 }
@@ -137,12 +144,17 @@ target_marks_clear(const struct target_set *set, struct import_target *target,
     int database, struct error *err)
 {
 	struct deletion deletion = {.set = set, .link = &target->writer.link};
+	const struct redis_reply *reply;
 
 	for (unsigned i = target->first_database; i <= target->last_database;
 	     i++)
 		if ((database < 0 || (unsigned)database == i) &&
-		    node_link_scan(deletion.link, i, &set->scope.keys,
-			delete_page, &deletion, err) != STATUS_OK)
+		    (node_link_scan(deletion.link, i, &set->scope.keys,
+			 delete_page, &deletion, err) != STATUS_OK ||
+			node_link_request(deletion.link, i,
+			    WORDS(slice_of_string("DEL"),
+				slice_of_string(target->edits_key)),
+			    &reply, err) != STATUS_OK))
 			return err->code;
 	return STATUS_OK;
 }

@@ -27,7 +27,7 @@ struct import_mark target_marks_common(const struct target_set *set);
 /* Returns the highest offset of any target. */
 uint64_t target_marks_furthest(const struct target_set *set);
 
-/* Returns true for the key of one of these marks. */
+/* Returns true for the key of one of these marks, or of its edit record. */
 bool target_marks_have(const struct target_set *set, struct slice key);
 
 /* Gives all targets the same mark. */

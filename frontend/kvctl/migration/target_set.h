@@ -16,6 +16,7 @@ struct slot_table;
 
 struct import_target {
 	struct node_writer writer;
+	char edits_key[IMPORT_MARK_KEY_BYTES]; /* see edited_documents.h */
 	struct slot_table *table; /* when the import began; NULL: no shard */
 	unsigned first_database; /* which has the mark */
 	unsigned last_database;

@@ -74,6 +74,11 @@ write_part(struct target_stream *stream, uint32_t cut, struct transaction *out,
 	    .first_database = stream->batch.start.selected,
 	    .last_database = end->selected,
 	    .mark = &mark};
+	/* A script would send every batch through a script worker. */
+	if (end->bytes > 0 &&
+	    memmem(out->commands.data, end->bytes, stream->state->script_digest,
+		EDIT_SCRIPT_DIGEST_BYTES) != NULL)
+		out->script = edit_script;
 	status = node_writer_commit(&stream->target->writer, out, err);
 	out->mark = NULL;
 	if (out->is_committed) {

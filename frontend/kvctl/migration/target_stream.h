@@ -8,6 +8,7 @@
 #define FRONTEND_KVCTL_MIGRATION_TARGET_STREAM_H
 
 #include "frontend/kvctl/migration/command_batch.h"
+#include "frontend/kvctl/migration/edit_script.h"
 #include "frontend/kvctl/migration/target_set.h"
 
 /* The state of the whole stream, which its applier updates. */
@@ -16,6 +17,7 @@ struct stream_state {
 	int database; /* that the source has selected there */
 	bool is_in_multi;
 	uint64_t *losses_left; /* as in stream_applier.h */
+	char script_digest[EDIT_SCRIPT_DIGEST_BYTES + 1]; /* of edit_script */
 	/* For the next marks: */
 	char id[REPLICATION_ID_BYTES + 1];
 	uint64_t safe_ms;

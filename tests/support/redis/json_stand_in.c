@@ -3,9 +3,10 @@
  * It saves, loads and returns the text of documents, and never parses it.
  *
  *     JSON.GET key
- *     STANDIN.STORE key text
+ *     STANDIN.STORE key text    removes the deadline
+ *     STANDIN.EDIT key [text]   keeps it; without a text, deletes the key
  *
- * STANDIN.STORE is not replicated. The module's arguments name more commands,
+ * The last two are not replicated. The module's arguments name more commands,
  * which change nothing, and only go to the replicas and the AOF.
  *
  * Debian does not package redismodule.h, so this file declares what it needs.
@@ -21,8 +22,13 @@ struct type_methods {
 	uint64_t version;
 	void *(*load)(void *file, int encoding);
 	void (*save)(void *file, void *text);
-	void *unused[3];
+	void *rewrite;
+	size_t (*measure)(void *text);
+	void *digest;
 	void (*release)(void *text);
+	void *unused[5];
+	void *(*copy)(void *key, void *new_key, void *text);
+	void *defragment;
 };
 
 #define FUNCTIONS(X)                                                    \
@@ -32,9 +38,11 @@ struct type_methods {
 	X(void *, CreateDataType, void *, const char *, int,            \
 	    const struct type_methods *)                                \
 	X(void *, CreateStringFromString, void *, void *)               \
+	X(int, DeleteKey, void *)                                       \
 	X(void, FreeString, void *, void *)                             \
 	X(void *, LoadString, void *)                                   \
 	X(void *, ModuleTypeGetValue, void *)                           \
+	X(int, ModuleTypeReplaceValue, void *, void *, void *, void **) \
 	X(int, ModuleTypeSetValue, void *, void *, void *)              \
 	X(void *, OpenKey, void *, void *, int)                         \
 	X(int, Replicate, void *, const char *, const char *, ...)      \
@@ -65,6 +73,23 @@ release(void *text)
 	redis.FreeString(NULL, text);
 }
 
+static size_t
+measure(void *text)
+{
+	size_t size;
+
+	redis.StringPtrLen(text, &size);
+	return size;
+}
+
+static void *
+copy(void *key, void *new_key, void *text)
+{
+	(void)key;
+	(void)new_key;
+	return redis.CreateStringFromString(NULL, text);
+}
+
 static int
 get(void *context, void **words, int count)
 {
@@ -92,6 +117,26 @@ store(void *context, void **words, int count)
 }
 
 static int
+edit(void *context, void **words, int count)
+{
+	void *key;
+	void *old;
+
+	if (count != 2 && count != 3)
+		return redis.WrongArity(context);
+	redis.AutoMemory(context);
+	key = redis.OpenKey(context, words[1], OPEN_WRITE);
+	if (count == 2)
+		return redis.ReplyWithLongLong(context, redis.DeleteKey(key));
+	if (redis.ModuleTypeGetValue(key) == NULL)
+		return store(context, words, count);
+	redis.ModuleTypeReplaceValue(key, document_type,
+	    redis.CreateStringFromString(NULL, words[2]), &old);
+	release(old);
+	return redis.ReplyWithLongLong(context, 0);
+}
+
+static int
 replicate(void *context, void **words, int count)
 {
 	return redis.ReplyWithLongLong(context,
@@ -112,12 +157,15 @@ RedisModule_OnLoad(void *context, void **words, int count)
 	FUNCTIONS(FIND)
 	redis.SetModuleAttribs(context, "ReJSON", 1, 1);
 	document_type = redis.CreateDataType(context, "ReJSON-RL", ENCODING,
-	    &(struct type_methods){.version = 1,
+	    &(struct type_methods){.version = 3,
 		.load = load,
 		.save = redis.SaveString,
-		.release = release});
+		.measure = measure,
+		.release = release,
+		.copy = copy});
 	redis.CreateCommand(context, "JSON.GET", get, "readonly", 1, 1, 1);
 	redis.CreateCommand(context, "STANDIN.STORE", store, "write", 1, 1, 1);
+	redis.CreateCommand(context, "STANDIN.EDIT", edit, "write", 1, 1, 1);
 	for (int i = 0; i < count; i++)
 		redis.CreateCommand(context, redis.StringPtrLen(words[i], NULL),
 		    replicate, "write", 1, 1, 1);
