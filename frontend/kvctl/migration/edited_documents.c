@@ -88,6 +88,42 @@ update_count(struct edited_documents *edited, unsigned index, struct error *err)
 	return STATUS_OK;
 }
 
+static enum status
+count_page(void *count, const struct key_page *page, struct error *err)
+{
+	(void)err;
+	*(size_t *)count += page->count;
+	return STATUS_OK;
+}
+
+/* A scan needs no right that an import without documents may lack. */
+static enum status
+find_hashes(
+    struct edited_documents *edited, unsigned target_index, struct error *err)
+{
+	struct import_target *target = &edited->targets->targets[target_index];
+	struct slice key = slice_of_string(target->edits_key);
+	/* With its NUL, the key is its own successor. */
+	const struct import_range range = {
+	    .start = key, .end = slice_of(key.data, key.size + 1)};
+
+	for (unsigned i = target->first_database; i <= target->last_database;
+	     i++) {
+		size_t count = 0;
+
+		/* The import of an AOF does not know the last database. */
+		if (node_link_scan(&target->writer.link, i, &range, count_page,
+			&count, err) != STATUS_OK)
+			return err->code == STATUS_INVALID ? STATUS_OK
+							   : err->code;
+		if (count > 0 &&
+		    update_count(edited, target_index * DATABASES + i, err) !=
+			STATUS_OK)
+			return err->code;
+	}
+	return STATUS_OK;
+}
+
 enum status
 edited_documents_open(struct target_set *targets, struct edited_documents **out,
     struct error *err)
@@ -96,19 +132,9 @@ edited_documents_open(struct target_set *targets, struct edited_documents **out,
 
 	edited->targets = targets;
 	edited->counts = mem_new_array(hash_count(edited), sizeof(uint64_t));
-	for (unsigned i = 0; i < targets->count; i++) {
-		const struct import_target *target = &targets->targets[i];
-		enum status status = STATUS_OK;
-
-		for (unsigned database = target->first_database;
-		     status == STATUS_OK && database <= target->last_database;
-		     database++)
-			status =
-			    update_count(edited, i * DATABASES + database, err);
-		/* The import of an AOF does not know the last database. */
-		if (status != STATUS_OK && status != STATUS_INVALID)
-			return status;
-	}
+	for (unsigned i = 0; i < targets->count; i++)
+		if (find_hashes(edited, i, err) != STATUS_OK)
+			return err->code;
 	return edited_documents_visit_all(edited, NULL, err);
 }
 
