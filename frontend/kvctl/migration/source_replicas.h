@@ -33,7 +33,7 @@ void source_replicas_find(struct source_replicas *replicas);
 /* Finds the replicas, and calls redis_source_refuse_writes() for each. */
 void source_replicas_refuse_writes(struct source_replicas *replicas);
 
-/* Finds the replicas, and restores the settings that any cutover has changed. */
+/* Finds the replicas, and restores the settings that a cutover has changed. */
 void source_replicas_allow_writes(struct source_replicas *replicas);
 
 #endif

@@ -51,7 +51,7 @@ write_gate_let_go(struct write_gate *gate, struct error *err) MUST_CHECK;
 enum status
 write_gate_open(struct write_gate *gate, struct error *err) MUST_CHECK;
 
-/* Restores the settings that an earlier process has changed, on replicas too. */
+/* Restores the settings that an earlier run has changed, on replicas too. */
 enum status write_gate_restore(struct redis_source *source,
     void (*report)(const char *format, ...) PRINTF_LIKE(1, 2),
     struct error *err) MUST_CHECK;

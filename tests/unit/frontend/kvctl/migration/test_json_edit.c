@@ -9,7 +9,7 @@
 static void
 edits_are_classified_by_their_syntax(void)
 {
-	/* A letter for each edit: ambiguous, a plain one of the root, or plain. */
+	/* A letter for each edit: ambiguous, root, or plain. */
 	static const char *const rows[][2] = {
 	    {"SET k v", ""},
 	    {"JSON.DEL k", ""},
