@@ -10,6 +10,7 @@
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "replicator/protocol/refusal.h"
+#include "replicator/transport/recognition.h"
 #include "common/tls/tls.h"
 #include "replicator/transport/tcp_transport_private.h"
 
@@ -33,7 +34,10 @@ struct inbound {
 	unsigned silent_ticks;
 	bool has_refused; /* in this tick */
 	uint64_t member; /* of this cluster, as it says; 0: none yet */
+	uint64_t incarnation; /* of that member */
 	bool is_two_way; /* it has answered a PING */
+	bool is_addressed; /* a PING has named this server as its receiver */
+	bool is_from_copy; /* the next tick closes it */
 	LIST_ENTRY(inbound) link;
 };
 
@@ -108,6 +112,7 @@ note_member(struct inbound *inbound, const struct envelope *envelope)
 	    envelope->sender == inbound->member)
 		return;
 	inbound->member = envelope->sender;
+	inbound->incarnation = envelope->incarnation;
 	inbound->is_two_way = false;
 }
 
@@ -126,6 +131,54 @@ on_pong(struct inbound *inbound)
 }
 
 static void
+on_ping(
+    struct inbound *inbound, const struct envelope *envelope, struct slice body)
+{
+	struct transport *transport = inbound->transport;
+
+	inbound_pong(inbound, body);
+	if (inbound->is_addressed ||
+	    envelope->receiver != transport->self.sender)
+		return;
+	inbound->is_addressed = true;
+	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++)
+		if (transport->peers[i] != NULL)
+			outbound_check_recognition(transport->peers[i]);
+}
+
+/*
+ * A copy sends messages if it runs 0.6.0, or has counted as moved until its
+ * original returned.
+ */
+static bool
+admit_sender(struct inbound *inbound, const struct envelope *envelope)
+{
+	enum recognition sender;
+
+	if (!recognition_applies(inbound->transport, envelope))
+		return true;
+	sender = recognition_classify(
+	    inbound->transport, envelope->sender, envelope->incarnation);
+	inbound->is_from_copy = sender == RECOGNITION_COPY;
+	return sender == RECOGNITION_DIALED || sender == RECOGNITION_MOVED;
+}
+
+static void
+log_copy(const struct inbound *inbound)
+{
+	struct transport *transport = inbound->transport;
+	uint64_t suppressed;
+
+	if (log_limiter_pass(
+		&transport->limiter, loop_now_ms(transport->loop), &suppressed))
+		log_event(LOG_WARN, "copy_ignored",
+		    "host=%s sender=%016" PRIx64
+		    " text=\"another process with this member's id is already "
+		    "connected\" suppressed=%" PRIu64,
+		    inbound->host, inbound->member, suppressed);
+}
+
+static void
 on_envelope(void *context, struct connection *connection,
     const struct envelope *envelope, struct slice body)
 {
@@ -136,11 +189,11 @@ on_envelope(void *context, struct connection *connection,
 
 	note_member(inbound, envelope);
 	if (envelope->kind == ENVELOPE_PING)
-		inbound_pong(inbound, body);
+		on_ping(inbound, envelope, body);
 	else if (envelope->kind == ENVELOPE_PONG)
 		on_pong(inbound);
-	else if (!transport_take(
-		     inbound->transport, &message, connection, &refusal))
+	else if (admit_sender(inbound, envelope) &&
+	    !transport_take(inbound->transport, &message, connection, &refusal))
 		inbound_refuse(inbound, envelope, refusal);
 }
 
@@ -154,7 +207,10 @@ tick(struct inbound *inbound)
 	if (bytes != inbound->noted_bytes)
 		inbound->silent_ticks = 0;
 	inbound->noted_bytes = bytes;
-	if (inbound->silent_ticks >= SILENT_TICKS_MAX) {
+	if (inbound->is_from_copy)
+		log_copy(inbound);
+	if (inbound->silent_ticks >= SILENT_TICKS_MAX ||
+	    inbound->is_from_copy) {
 		connection_close(inbound->connection);
 		inbound_free(inbound);
 		return;
@@ -166,7 +222,8 @@ tick(struct inbound *inbound)
 	if (bytes != inbound->answered_bytes)
 		inbound_pong(inbound, SLICE_EMPTY);
 	if (inbound->member != 0 && !inbound->is_two_way &&
-	    !transport_is_dialed(inbound->transport, inbound->member))
+	    recognition_classify(inbound->transport, inbound->member,
+		inbound->incarnation) == RECOGNITION_MOVED)
 		transport_say(inbound->transport, inbound->connection,
 		    inbound->member, ENVELOPE_PING, SLICE_EMPTY);
 }
@@ -247,6 +304,39 @@ inbound_receiving(const struct inbound_list *inbounds, uint64_t from)
 	return most;
 }
 
+static bool
+leads_to(const struct inbound *inbound, uint64_t id)
+{
+	return id != 0 && inbound->member == id && inbound->is_two_way &&
+	    inbound->silent_ticks <= QUIET_TICKS_MAX;
+}
+
+uint64_t
+inbound_incarnation(const struct inbound_list *inbounds, uint64_t id)
+{
+	const struct inbound *inbound;
+	uint64_t oldest = 0;
+
+	LIST_FOREACH(inbound, inbounds, link) {
+		if (leads_to(inbound, id))
+			oldest = inbound->incarnation;
+	}
+	return oldest;
+}
+
+bool
+inbound_is_dialed_by(const struct inbound_list *inbounds, uint64_t incarnation)
+{
+	const struct inbound *inbound;
+
+	LIST_FOREACH(inbound, inbounds, link) {
+		if (inbound->is_addressed &&
+		    inbound->incarnation == incarnation)
+			return true;
+	}
+	return false;
+}
+
 struct connection *
 inbound_find(const struct inbound_list *inbounds, uint64_t id, const char *name,
     bool is_behind)
@@ -255,8 +345,7 @@ inbound_find(const struct inbound_list *inbounds, uint64_t id, const char *name,
 	struct inbound *inbound;
 
 	LIST_FOREACH(inbound, inbounds, link) {
-		if (id == 0 || inbound->member != id || !inbound->is_two_way ||
-		    inbound->silent_ticks > QUIET_TICKS_MAX ||
+		if (!leads_to(inbound, id) ||
 		    !connection_is_with(inbound->connection, name))
 			continue;
 		found = inbound->connection;

@@ -16,6 +16,7 @@
 #include "common/loop/loop.h"
 #include "replicator/transport/endpoint.h"
 #include "replicator/transport/lookup.h"
+#include "replicator/transport/recognition.h"
 #include "common/tls/tls.h"
 #include "replicator/transport/tcp_transport_private.h"
 
@@ -28,6 +29,11 @@
 #define SILENT_TICKS_MAX failure_timeout(SILENCE_OF_MEMBER, 4)
 /* With that for what is large its bytes are lost, which take longer to send. */
 #define SECOND_SILENT_TICKS_MAX failure_timeout(SILENCE_OF_MEMBER, 20)
+/*
+ * A peer that answers for this long without recognizing this node is connected
+ * to its original. A connection to a dead predecessor would have timed out.
+ */
+#define UNRECOGNIZED_TICKS_MAX (2 * SILENT_TICKS_MAX)
 
 #define RETRY_MS_MIN 5
 #define RETRY_MS_MAX 100
@@ -41,6 +47,8 @@
  *   WAITING --------> DIALING ------------> ASKING -------> UP
  *      ^                 |                    |              |
  *      +----- failed ----+----- silent, or lost -------------+
+ *
+ * A member's PONG counts only once the member recognizes this process.
  */
 enum outbound_state {
 	OUTBOUND_WAITING,
@@ -73,6 +81,10 @@ struct outbound {
 	struct endpoint endpoint; /* the same */
 	uint64_t id;
 	uint64_t answering_id; /* of the server that has answered, while UP */
+	/* Of this connection, for recognition.h: */
+	uint64_t answering_incarnation; /* 0: no member has answered */
+	bool is_pinged_back;
+	unsigned unrecognized_ticks;
 	enum outbound_state state;
 	struct lookup *lookup; /* DIALING: at first it runs, then: */
 	int fd; /* -1: none is being connected */
@@ -148,7 +160,11 @@ outbound_lost(struct outbound *outbound, const char *reason, bool is_tls)
 	outbound->has_tls_failed = is_tls;
 	/* Who has not answered may speak the other way. */
 	outbound->is_clear = transport->may_be_clear &&
-	    outbound->state == OUTBOUND_ASKING && !outbound->is_clear;
+	    outbound->state == OUTBOUND_ASKING && !outbound->is_clear &&
+	    outbound->answering_incarnation == 0;
+	outbound->answering_incarnation = 0;
+	outbound->is_pinged_back = false;
+	outbound->unrecognized_ticks = 0;
 	outbound_move(outbound, OUTBOUND_WAITING);
 	loop_timer_start(outbound->retry, outbound->retry_ms);
 	outbound->retry_ms *= 2;
@@ -219,6 +235,52 @@ is_answered(const struct outbound *outbound)
 	    (outbound->id == 0 || outbound->answering_id == outbound->id);
 }
 
+static bool
+awaits_recognition(const struct outbound *outbound)
+{
+	return outbound->state == OUTBOUND_ASKING &&
+	    outbound->answering_incarnation != 0;
+}
+
+/* Call for each PONG, before `silent_ticks` is reset. */
+static bool
+check_recognized(struct outbound *outbound)
+{
+	struct transport *transport = outbound->transport;
+
+	if (outbound->is_pinged_back ||
+	    inbound_is_dialed_by(
+		&transport->inbounds, outbound->answering_incarnation))
+		return true;
+	/* A peer that was paused answers the PINGs of many ticks at once. */
+	outbound->unrecognized_ticks += outbound->silent_ticks > 0;
+	if (outbound->unrecognized_ticks >= UNRECOGNIZED_TICKS_MAX)
+		recognition_note_copy(
+		    transport, outbound->name, outbound->address);
+	if (transport->is_copy)
+		snprintf(outbound->failure, sizeof(outbound->failure),
+		    "this node is a copy of a member, and %.100s belongs to "
+		    "the original's cluster",
+		    outbound->address);
+	return false;
+}
+
+/* The peer reaches no other process of this member, and cannot dial this. */
+static void
+on_ping(struct outbound *outbound, const struct envelope *envelope,
+    struct slice body)
+{
+	if (awaits_recognition(outbound)) {
+		/* A restart of the original must not let a known copy in. */
+		if (outbound->transport->is_copy)
+			return;
+		outbound->is_pinged_back = true;
+		outbound_ping(outbound);
+	}
+	transport_say(outbound->transport, outbound->connection,
+	    envelope->sender, ENVELOPE_PONG, body);
+}
+
 static void
 on_pong(struct outbound *outbound, const struct envelope *envelope,
     struct slice body)
@@ -227,8 +289,13 @@ on_pong(struct outbound *outbound, const struct envelope *envelope,
 	uint64_t sent_ns = body.size == 8 ? u64_load(body.data) : 0;
 	uint64_t now_ns = loop_now_ns(transport->loop);
 	uint64_t suppressed;
+	bool is_usable;
 
 	outbound->answering_id = envelope->sender;
+	outbound->answering_incarnation =
+	    recognition_applies(transport, envelope) ? envelope->incarnation
+						     : 0;
+	is_usable = !awaits_recognition(outbound) || check_recognized(outbound);
 	outbound->has_tls_failed = false;
 	if (outbound->id != 0 && envelope->sender != outbound->id)
 		snprintf(outbound->failure, sizeof(outbound->failure),
@@ -236,7 +303,7 @@ on_pong(struct outbound *outbound, const struct envelope *envelope,
 	outbound->silent_ticks = 0;
 	if (sent_ns > 0 && sent_ns <= now_ns)
 		outbound->round_trip_ns = now_ns - sent_ns;
-	if (outbound->state == OUTBOUND_UP)
+	if (outbound->state == OUTBOUND_UP || !is_usable)
 		return;
 	outbound_move(outbound, OUTBOUND_UP);
 	outbound->retry_ms = RETRY_MS_MIN;
@@ -267,8 +334,7 @@ on_envelope(void *context, struct connection *connection,
 	if (envelope->kind == ENVELOPE_PONG)
 		on_pong(outbound, envelope, body);
 	else if (envelope->kind == ENVELOPE_PING)
-		transport_say(outbound->transport, connection, envelope->sender,
-		    ENVELOPE_PONG, body);
+		on_ping(outbound, envelope, body);
 	else
 		(void)transport_take(
 		    outbound->transport, &message, connection, &ignored);
@@ -542,10 +608,27 @@ outbound_send(struct outbound *outbound, enum envelope_kind kind,
 	    transport, outbound->connection, outbound->id, kind, body);
 }
 
-bool
-outbound_is_up(const struct outbound *outbound, uint64_t id)
+uint64_t
+outbound_id(const struct outbound *outbound)
 {
-	return is_answered(outbound) && outbound->id == id;
+	return outbound->id;
+}
+
+uint64_t
+outbound_incarnation(const struct outbound *outbound)
+{
+	return outbound->answering_id == outbound->id
+	    ? outbound->answering_incarnation
+	    : 0;
+}
+
+void
+outbound_check_recognition(struct outbound *outbound)
+{
+	if (awaits_recognition(outbound))
+		outbound_ping(outbound);
+	if (outbound->second != NULL)
+		outbound_check_recognition(outbound->second);
 }
 
 uint64_t

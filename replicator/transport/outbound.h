@@ -27,8 +27,13 @@ void outbound_set_id(struct outbound *outbound, uint64_t id);
 void outbound_send(struct outbound *outbound, enum envelope_kind kind,
     struct slice body, bool is_behind);
 
-/* Whether what was dialed answers, and is to be this server. */
-bool outbound_is_up(const struct outbound *outbound, uint64_t id);
+uint64_t outbound_id(const struct outbound *outbound);
+
+/* Returns the incarnation of the peer if it answers at its address, else 0. */
+uint64_t outbound_incarnation(const struct outbound *outbound);
+
+/* Sends a PING now on each connection that waits for a peer's recognition. */
+void outbound_check_recognition(struct outbound *outbound);
 
 /* transport_receiving(). */
 uint64_t outbound_receiving(const struct outbound *outbound, uint64_t from);

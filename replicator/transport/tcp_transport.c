@@ -163,9 +163,10 @@ on_tick(void *context)
 		if (transport->peers[i] != NULL)
 			outbound_tick(transport->peers[i]);
 	}
+	transport->tick_count++;
 	inbound_tick_all(&transport->inbounds);
 	if (transport->tls != NULL &&
-	    ++transport->tick_count % REFRESH_TICKS == 0)
+	    transport->tick_count % REFRESH_TICKS == 0)
 		refresh_certificates(transport);
 	loop_watch_set(transport->acceptable, LOOP_READ);
 	loop_timer_start(transport->tick, TICK_MS);
@@ -364,17 +365,6 @@ transport_receiving(const struct transport *transport, uint64_t from)
 		most = bytes > most ? bytes : most;
 	}
 	return most;
-}
-
-bool
-transport_is_dialed(const struct transport *transport, uint64_t id)
-{
-	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
-		if (transport->peers[i] != NULL &&
-		    outbound_is_up(transport->peers[i], id))
-			return true;
-	}
-	return false;
 }
 
 uint64_t

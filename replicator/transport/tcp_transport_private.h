@@ -23,7 +23,8 @@ struct transport {
 	int listener;
 	struct loop_watch *acceptable; /* of the listener */
 	struct loop_timer *tick;
-	unsigned tick_count;
+	uint64_t tick_count;
+	bool is_copy; /* see recognition_note_copy() */
 	struct outbound *peers[TRANSPORT_PEERS_MAX];
 	struct inbound_list inbounds;
 	size_t inbound_count;
@@ -52,9 +53,6 @@ void transport_say(struct transport *transport, struct connection *connection,
 bool transport_take(struct transport *transport,
     const struct transport_message *message, struct connection *connection,
     enum refusal *refusal);
-
-/* Whether a connection stands that was dialed to this server. */
-bool transport_is_dialed(const struct transport *transport, uint64_t id);
 
 /* transport_receiving(), of one connection. */
 uint64_t transport_partial(const struct transport *transport,

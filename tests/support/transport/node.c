@@ -70,9 +70,10 @@ enum status
 node_open(struct node *node, struct loop *loop, uint64_t id, const char *listen,
     const struct tls_files *tls, size_t queue_messages_max, struct error *err)
 {
+	static uint64_t start_count;
 	struct tcp_transport_options options = {.listen = listen,
 	    .tls = tls,
-	    .incarnation = id + 1000,
+	    .incarnation = ++start_count,
 	    .queue_messages_max = queue_messages_max,
 	    .queue_bytes_max = (size_t)1 << 20,
 	    .handlers = {on_message, on_link, node}};
