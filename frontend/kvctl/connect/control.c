@@ -4,11 +4,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/buffer.h"
+#include "common/base/text.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
+#include "common/store/store_layout.h"
 #include "frontend/client/connection.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/field.h"
@@ -29,6 +32,51 @@ is_for_system(const struct kvctl *kvctl)
 	return kvctl->data_dir == NULL && folder != NULL &&
 	    strcmp(folder, RUNTIME_DIR_SYSTEM) == 0 &&
 	    path_exists(RUNTIME_DIR_SYSTEM "/" SOCKET_NAME);
+}
+
+static bool
+stat_lock(struct slice directory, struct stat *out)
+{
+	char path[PATH_BYTES_MAX];
+
+	snprintf(path, sizeof(path), "%.*s/" STORE_LOCK_NAME,
+	    (int)directory.size, (const char *)directory.data);
+	return stat(path, out) == 0;
+}
+
+/*
+ * Until its first start, a copied data directory names the runtime directory of
+ * its original. In another container, the owner's path may not exist.
+ */
+static enum status
+check_runtime_owner(
+    const char *directory, const char *runtime, struct error *err)
+{
+	enum status status = STATUS_OK;
+	char path[PATH_BYTES_MAX];
+	struct buffer text = {0};
+	struct slice rest = SLICE_EMPTY;
+	struct slice store_id;
+	struct slice owner;
+	struct error ignored;
+	struct stat ours;
+	struct stat theirs;
+
+	path_join(path, runtime, "owner");
+	if (file_read_whole(file_system_real(), path, PATH_BYTES_MAX, &text,
+		&ignored) == STATUS_OK)
+		rest = buffer_slice(&text);
+	if (text_cut(&rest, '\n', &store_id) && text_cut(&rest, '\n', &owner) &&
+	    stat_lock(owner, &theirs) &&
+	    (!stat_lock(slice_of_string(directory), &ours) ||
+		ours.st_dev != theirs.st_dev || ours.st_ino != theirs.st_ino))
+		status = error_set(err, STATUS_UNAVAILABLE,
+		    "no node is running in %.80s: its file \"runtime\" leads "
+		    "to "
+		    "the node of %.*s, as in a copy of that directory",
+		    directory, (int)owner.size, (const char *)owner.data);
+	buffer_deinit(&text);
+	return status;
 }
 
 enum status
@@ -55,6 +103,7 @@ control_find_runtime(
 		buffer_append_byte(&note, '\0');
 		note.data[strcspn((char *)note.data, "\n")] = '\0';
 		snprintf(path, PATH_BYTES_MAX, "%s", (char *)note.data);
+		status = check_runtime_owner(directory, path, err);
 	} else if (kvctl->data_dir == NULL &&
 	    (status == STATUS_NOT_FOUND || path_exists(RUNTIME_DIR_SYSTEM))) {
 		/* What is called so here need not be a node's. */
