@@ -112,8 +112,8 @@ describe_node(struct session *session, struct shard_report *report)
 
 	report->is_enabled = front->shard->is_enabled;
 	report->instance_id = front_shard_instance_id(front);
-	report->serves_keys = !report->is_enabled ||
-	    (table != NULL && table->instance_id == report->instance_id);
+	report->serves_keys =
+	    front_shard_serves_keys(front->shard, table, report->instance_id);
 	report->is_starting = report->serves_keys && front->shard->is_starting;
 	report->is_cluster = front->reads != NULL;
 	report->is_leader = front->reads == NULL || reads_leads(front->reads);
@@ -333,7 +333,7 @@ check_clone(struct front *front, const struct frame_call *call)
 	uint64_t instance_id = front_shard_instance_id(front);
 
 	return table != NULL && instance_id != 0 &&
-		table->instance_id != instance_id
+		!shard_instance_has_joined(table, instance_id)
 	    ? ANSWER_DONE
 	    : refuse_request(call, FRAME_STATUS_FORBIDDEN,
 		  "only a restored shard can join another deployment");

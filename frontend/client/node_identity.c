@@ -6,6 +6,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/text.h"
+#include "common/shard/shard_instance.h"
 #include "common/shard/shard_report.h"
 #include "frontend/client/client.h"
 #include "frontend/protocol/frame_format.h"
@@ -25,7 +26,8 @@ describe_report(const struct shard_report *report)
 
 	if (table != NULL) {
 		identity.is_sharded = report->is_enabled || !table->is_whole;
-		identity.has_joined = table->instance_id == report->instance_id;
+		identity.has_joined =
+		    shard_instance_has_joined(table, report->instance_id);
 		identity.shard = table->shard;
 		memcpy(identity.deployment_id, table->deployment_id,
 		    DEPLOYMENT_ID_BYTES);

@@ -5,7 +5,6 @@
 #include "common/base/buffer.h"
 #include "common/codec/json_text.h"
 #include "common/lsm/view/view_reader.h"
-#include "frontend/core/session/routing.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/worker/front_shard.h"
 #include "frontend/http/http_problem.h"
@@ -48,14 +47,14 @@ void
 http_shards_append(struct buffer *body, struct session *session)
 {
 	struct front *front = session->front;
+	const struct shard_map *map = front_shard_client_map(front);
 	const struct slot_table *own = view_reader_slots(front->reader);
-	const struct shard_map *map = front_shard_map(front);
 
 	if (own == NULL)
 		buffer_printf(body, "{\"shard\":null,\"shards\":[");
 	else
 		buffer_printf(body, "{\"shard\":%u,\"shards\":[", own->shard);
-	for (size_t i = 0; routing_may_redirect(front) && i < map->count; i++) {
+	for (size_t i = 0; i < map->count; i++) {
 		const struct shard_info *info = &map->shards[i];
 
 		buffer_printf(body,

@@ -12,15 +12,6 @@
 #define WAIT_POLL_MS 2u
 #define WAIT_WAKE_MS 100u
 
-static inline bool
-is_instance(const struct front_shard *shard, const struct slot_table *table,
-    uint64_t instance_id)
-{
-	return table == NULL
-	    ? !shard->is_enabled
-	    : table->instance_id == instance_id || !shard->is_enabled;
-}
-
 /*
  * Returns true if the store may serve keys. A restored or empty store may have
  * missed a change of owner, and must not serve until it has joined.
@@ -28,7 +19,7 @@ is_instance(const struct front_shard *shard, const struct slot_table *table,
 static inline bool
 has_joined(const struct front_shard *shard, const struct slot_table *table)
 {
-	return is_instance(shard, table, shard->instance_id);
+	return front_shard_serves_keys(shard, table, shard->instance_id);
 }
 
 bool
@@ -36,13 +27,6 @@ routing_has_joined(struct front *front)
 {
 	(void)front_shard_instance_id(front);
 	return has_joined(front->shard, view_reader_slots(front->reader));
-}
-
-bool
-routing_may_redirect(struct front *front)
-{
-	/* A node that does not know its cluster yet cannot tell. */
-	return front_shard_instance_id(front) == 0 || routing_has_joined(front);
 }
 
 static inline bool
@@ -187,7 +171,7 @@ route_foreign(struct session *session, const struct request *request, int slot,
 
 /*
  * A node without a majority cannot be checked. It still serves the reads that
- * accept stale data, and redirects.
+ * accept stale data.
  */
 static enum routing_verdict
 await_gate(
@@ -255,7 +239,8 @@ routing_is_here(const struct front *front, int slot)
 {
 	const struct slot_table *table = view_reader_slots(front->reader);
 
-	return (is_instance(front->shard, table, front->shard->serving_id) &&
+	return (front_shard_serves_keys(
+		    front->shard, table, front->shard->serving_id) &&
 		   serves(table, slot)) ||
 	    slot == SLOT_NONE;
 }

@@ -42,12 +42,6 @@ enum routing_verdict routing_check(struct session *session,
 enum routing_verdict routing_await_start(
     struct session *session, const struct request *request, struct error *err);
 
-/*
- * Returns false if the store may be an outdated copy, which must not lead
- * clients to the other shards.
- */
-bool routing_may_redirect(struct front *front);
-
 /* The fast path of routing_check(). If it returns false, call that. */
 bool routing_is_here(const struct front *front, int slot);
 

@@ -41,6 +41,7 @@ front_shard_close(struct front *front)
 		return;
 	loop_timer_close(front->shard->wait_timer);
 	stored_map_deinit(&front->shard->stored);
+	shard_map_deinit(&front->shard->own_map);
 	own_nodes_close(front->shard->nodes);
 	mem_free(front->shard);
 }
@@ -93,6 +94,38 @@ front_shard_map(struct front *front)
 	return &front->shard->stored.map;
 }
 
+/* Also refreshes the reader, whose table must be as new as the start gate. */
+static bool
+is_live(struct front *front, struct error *reason)
+{
+	struct shard_instance instance = {.id = front_shard_instance_id(front),
+	    .has_sharder = front->shard->is_enabled ||
+		own_nodes_have_sharder(front->shard->nodes),
+	    .is_starting = front_shard_is_starting(front)};
+
+	(void)!front_refresh(front, reason);
+	instance.table = view_reader_slots(front->reader);
+	return shard_instance_is_live(&instance, reason);
+}
+
+const struct shard_map *
+front_shard_client_map(struct front *front)
+{
+	struct front_shard *shard = front->shard;
+	struct slot_table *table;
+	struct error ignored;
+
+	if (is_live(front, &ignored))
+		return front_shard_map(front);
+	table = view_reader_slots(front->reader);
+	shard_map_deinit(&shard->own_map);
+	if (table != NULL &&
+	    front_shard_serves_keys(shard, table, shard->instance_id))
+		shard_map_put(&shard->own_map,
+		    &(struct shard_info){.table = slot_table_retain(table)});
+	return &shard->own_map;
+}
+
 bool
 front_shard_find_waits(struct front *front)
 {
@@ -133,8 +166,8 @@ front_shard_redirect(
 	const struct shard_info *owner;
 	const struct shard_node *node;
 
-	/* The store may have refused a write by a newer table. */
-	(void)!front_refresh(front, err);
+	if (!is_live(front, err))
+		return NULL;
 	owner = slot < 0 ? NULL : shard_map_owner(front_shard_map(front), slot);
 	if (owner == NULL || owner->table == view_reader_slots(front->reader))
 		return refuse_unowned(slot, err);

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/shard/shard_instance.h"
 #include "frontend/core/store/stored_map.h"
 
 struct front;
@@ -22,6 +23,7 @@ struct front_shard {
 	uint64_t gate_read_ms; /* by the loop's clock */
 	uint64_t serving_id; /* instance_id, once routing has passed the gate */
 	struct stored_map stored;
+	struct shard_map own_map; /* for front_shard_client_map() */
 	struct own_nodes *nodes;
 	/* For requests that wait for the owner of their slot (routing.c): */
 	struct loop_timer *wait_timer; /* NULL before the first one */
@@ -56,6 +58,21 @@ bool front_shard_is_starting(struct front *front);
 const struct shard_map *front_shard_map(struct front *front);
 
 /*
+ * Like front_shard_map(), for a reply that lists addresses. At a store that may
+ * be a copy, the map has only the slots that are served here, and no address.
+ */
+const struct shard_map *front_shard_client_map(struct front *front);
+
+/* Returns true if the instance `id` may serve keys by this table, or none. */
+static inline bool
+front_shard_serves_keys(const struct front_shard *shard,
+    const struct slot_table *table, uint64_t id)
+{
+	/* Without shards.enabled, a restored copy can be inspected. */
+	return !shard->is_enabled || shard_instance_has_joined(table, id);
+}
+
+/*
  * Returns true if requests for some slots may have to wait for an owner: this
  * shard imports, or the map has slots without one.
  */
@@ -63,8 +80,8 @@ bool front_shard_find_waits(struct front *front);
 
 /*
  * Counts a redirect, and returns the address of a port of the shard that serves
- * `slot`, borrowed like the map. If there is none, returns NULL and sets
- * STATUS_UNAVAILABLE with the cause.
+ * `slot`, borrowed like the map. If there is none, or this store may be a copy,
+ * returns NULL and sets STATUS_UNAVAILABLE with the cause.
  */
 const char *front_shard_redirect(
     struct front *front, int slot, enum shard_port port, struct error *err);

@@ -13,7 +13,7 @@
 #include "common/os/file.h"
 #include "common/os/host.h"
 #include "common/os/path.h"
-#include "common/shard/shard_info.h"
+#include "common/shard/shard_instance.h"
 #include "common/worker/settings.h"
 
 #define REPORT_BYTES_MAX (1u << 18)
@@ -140,6 +140,13 @@ refresh_members(struct own_nodes *nodes)
 		nodes->seen = file;
 	}
 	buffer_deinit(&report);
+}
+
+bool
+own_nodes_have_sharder(struct own_nodes *nodes)
+{
+	refresh_members(nodes);
+	return shard_instance_has_sharder(&nodes->members);
 }
 
 /* Returns "" for a setting that is absent, such as a port that is off. */

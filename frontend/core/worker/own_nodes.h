@@ -30,4 +30,7 @@ void own_nodes_close(struct own_nodes *nodes);
 size_t own_nodes_describe(struct own_nodes *nodes, bool is_cluster,
     int client_fd, struct shard_info *info);
 
+/* Returns true if a member that is up has shards.enabled. */
+bool own_nodes_have_sharder(struct own_nodes *nodes);
+
 #endif

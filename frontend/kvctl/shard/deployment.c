@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/mem.h"
+#include "common/shard/shard_instance.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/shard/shard_addresses.h"
 
@@ -198,11 +199,40 @@ finish_search(struct search *search, struct deployment *out)
 	build_map(out);
 }
 
+/* The map of a copy leads to the live shards, so they are listed as down. */
+static void
+isolate_copy(struct search *search, const struct shard_link *addressed,
+    struct error *isolation)
+{
+	const struct shard_report *report = &addressed->report;
+	/* A restored store that waits for `cluster found` has no id. */
+	const struct shard_instance instance = {.table = addressed->info.table,
+	    .id = report->instance_id,
+	    .has_sharder = shard_instance_has_sharder(&addressed->info),
+	    .is_starting = report->is_starting || report->instance_id == 0};
+
+	if (report->map.count <= 1 ||
+	    shard_instance_is_live(&instance, isolation))
+		return;
+	isolation->code = STATUS_CONFLICT;
+	for (size_t i = 0; i < report->map.count; i++) {
+		const struct shard_info *row = &report->map.shards[i];
+		struct shard_link *link = &search->links[row->table->shard];
+
+		if (row->table->shard == addressed->number)
+			continue;
+		link->number = row->table->shard;
+		shard_info_copy(row, &link->info);
+		error_copy(&link->failure, isolation);
+	}
+}
+
 static enum exit_code
 open_deployment(
-    const struct kvctl *kvctl, size_t word_count, struct deployment *out)
+    const struct kvctl *kvctl, bool is_at_words, struct deployment *out)
 {
 	struct shard_link link = {0};
+	size_t word_count = is_at_words ? kvctl->word_count : 0;
 	struct search *search;
 	struct error err;
 	enum exit_code code = node_client_open(kvctl);
@@ -212,13 +242,17 @@ open_deployment(
 		return code;
 	search = mem_new(sizeof(*search));
 	search->kvctl = kvctl;
-	if (shard_link_open_addressed(&link, kvctl, &err) != STATUS_OK ||
-	    add_link(search, &link, &err) != STATUS_OK)
+	if (shard_link_open_addressed(&link, kvctl, &err) != STATUS_OK)
+		code = kvctl_fail(&err);
+	else if (!is_at_words)
+		isolate_copy(search, &link, &out->isolation);
+	if (code == EXIT_DONE && add_link(search, &link, &err) != STATUS_OK)
 		code = kvctl_fail(&err);
 	shard_link_deinit(&link);
 	for (size_t i = 0; code == EXIT_DONE && i < word_count; i++)
 		code = add_named_link(search, kvctl->words[i]);
-	while (code == EXIT_DONE && search_once(search))
+	while (code == EXIT_DONE && out->isolation.code == STATUS_OK &&
+	    search_once(search))
 		continue;
 	finish_search(search, out);
 	mem_free(search);
@@ -228,13 +262,13 @@ open_deployment(
 enum exit_code
 deployment_open(const struct kvctl *kvctl, struct deployment *out)
 {
-	return open_deployment(kvctl, 0, out);
+	return open_deployment(kvctl, false, out);
 }
 
 enum exit_code
 deployment_open_at_words(const struct kvctl *kvctl, struct deployment *out)
 {
-	return open_deployment(kvctl, kvctl->word_count, out);
+	return open_deployment(kvctl, true, out);
 }
 
 enum exit_code
@@ -249,6 +283,8 @@ deployment_open_joined(const struct kvctl *kvctl, struct deployment *out)
 	addressed = deployment_addressed(out);
 	if (addressed->state != SHARD_UP)
 		return shard_link_fail(addressed, &addressed->failure);
+	if (out->isolation.code != STATUS_OK)
+		return kvctl_fail(&out->isolation);
 	if (addressed->info.table == NULL)
 		return kvctl_say(EXIT_REFUSED,
 		    "this store is not a shard: run kvctl shard init first, "

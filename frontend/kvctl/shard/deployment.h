@@ -21,18 +21,24 @@ struct deployment {
 	 */
 	bool is_sharded;
 	struct shard_map map; /* a copy of each link's `info` */
+	/* Not STATUS_OK: why the other shards were not contacted. */
+	struct error isolation;
 };
 
 /*
  * Connects *kvctl->node and all other shards. Fails, and prints why, only if
  * the addressed node does. The caller deinits *out in either case.
+ * If the addressed store may be a copy, the others are not contacted, and count
+ * as down.
  */
 enum exit_code
 deployment_open(const struct kvctl *kvctl, struct deployment *out);
 
 /*
  * Like deployment_open(), but the verb's words are addresses of shards, which
- * replace those in the maps. Each must be a shard of one deployment.
+ * replace those in the maps. Each must be a shard of one deployment. It also
+ * follows the map of a copy: for `status`, which only reads, and for `rejoin`,
+ * which refuses while the original answers.
  */
 enum exit_code
 deployment_open_at_words(const struct kvctl *kvctl, struct deployment *out);

@@ -2,6 +2,7 @@
 
 #include "common/base/failure_timeout.h"
 #include "common/shard/shard_fence.h"
+#include "common/shard/shard_instance.h"
 #include "frontend/client/client.h"
 #include "frontend/client/shard_call.h"
 #include "frontend/kvctl/cli/kvctl.h"
@@ -66,7 +67,8 @@ local_shard_examine(const struct kvctl *kvctl, json_t *faults, json_t *notes)
 	else if (shard_fence_of(table) != FENCE_NONE)
 		json_array_append_new(faults, json_string(cause.text));
 	else if (table != NULL && (has_others || report.is_enabled) &&
-	    report.instance_id != 0 && report.instance_id != table->instance_id)
+	    report.instance_id != 0 &&
+	    !shard_instance_has_joined(table, report.instance_id))
 		json_array_append_new(faults,
 		    json_sprintf("shard %u was restored or recovered, and "
 				 "waits for kvctl shard rejoin",

@@ -10,6 +10,7 @@
 #include "common/os/clock.h"
 #include "common/shard/move_step.h"
 #include "common/shard/shard_fence.h"
+#include "common/shard/shard_instance.h"
 #include "frontend/client/failover.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/migration/import_mark.h"
@@ -38,7 +39,8 @@ struct assembly {
 static bool
 has_joined(const struct shard_link *link)
 {
-	return link->info.table->instance_id == link->report.instance_id;
+	return shard_instance_has_joined(
+	    link->info.table, link->report.instance_id);
 }
 
 static bool

@@ -239,13 +239,15 @@ change_deployment(
 	    .count = deployment->count};
 	enum exit_code code;
 
-	if (spread.count > 1 &&
-	    addressed->info.table->instance_id !=
-		addressed->report.instance_id) {
+	if (deployment->isolation.code != STATUS_OK &&
+	    addressed->state != SHARD_DOWN) {
 		(void)kvctl_say(EXIT_DONE,
 		    "note: the change concerns only this copy of shard %u, "
-		    "which has not rejoined",
-		    addressed->number);
+		    "%s",
+		    addressed->number,
+		    addressed->state == SHARD_UP
+			? "which does not have shards.enabled"
+			: "which has not rejoined");
 		spread.links = addressed;
 		spread.count = 1;
 	}

@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/codec/digest.h"
 #include "common/codec/integer.h"
+#include "common/shard/shard_instance.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/shard/shard_addresses.h"
 #include "frontend/kvctl/shard/shard_joining.h"
@@ -129,7 +130,7 @@ check_table(const struct shard_link *link, const struct slot_table *planned)
 
 	if (table == NULL || slot_table_equal(table, planned))
 		return EXIT_DONE;
-	if (table->instance_id != link->report.instance_id)
+	if (!shard_instance_has_joined(table, link->report.instance_id))
 		return kvctl_say(EXIT_REFUSED,
 		    "shard %u: the store is a restored or recovered shard of a "
 		    "deployment; see kvctl shard rejoin --help",

@@ -7,6 +7,7 @@
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/shard/shard_fence.h"
+#include "common/shard/shard_instance.h"
 #include "frontend/client/failover.h"
 #include "frontend/client/moment.h"
 #include "frontend/client/store_mark.h"
@@ -96,7 +97,8 @@ set_state(struct shard_link *link)
 		    "shards.enabled is set, but the store is not a shard, and "
 		    "serves no keys: run kvctl shard init, or, if the shard "
 		    "has lost its data, see kvctl shard rejoin --help");
-	else if (table != NULL && table->instance_id != report->instance_id &&
+	else if (table != NULL &&
+	    !shard_instance_has_joined(table, report->instance_id) &&
 	    (report->is_enabled || !table->is_whole))
 		error_set(&link->failure, STATUS_CONFLICT,
 		    "it was restored or recovered, and waits for kvctl shard "

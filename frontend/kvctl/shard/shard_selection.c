@@ -1,7 +1,6 @@
 #include "frontend/kvctl/shard/shard_selection.h"
 
 #include "common/base/mem.h"
-#include "common/shard/shard_fence.h"
 #include "common/shard/slot.h"
 #include "frontend/client/failover.h"
 #include "frontend/kvctl/cli/arguments.h"
@@ -47,11 +46,6 @@ select_named(const struct kvctl *kvctl, struct shard_selection *selection)
 	code = deployment_open(kvctl, selection->deployment);
 	if (code != EXIT_DONE)
 		return code;
-	/* The map of a copy leads to the live shards. */
-	link = deployment_addressed(selection->deployment);
-	if (link->number != number &&
-	    shard_fence_of(link->info.table) != FENCE_NONE)
-		return shard_link_fail(link, &link->failure);
 	link = deployment_find(selection->deployment, (unsigned)number);
 	if (link == NULL || link->info.table == NULL)
 		return kvctl_say(EXIT_REFUSED,

@@ -247,7 +247,7 @@ enum exit_code
 kvctl_shard_status(const struct kvctl *kvctl)
 {
 	struct deployment deployment;
-	enum exit_code code = deployment_open(kvctl, &deployment);
+	enum exit_code code = deployment_open_at_words(kvctl, &deployment);
 
 	if (code == EXIT_DONE) {
 		deployment_read_moves(&deployment,

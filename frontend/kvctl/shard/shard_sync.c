@@ -275,7 +275,6 @@ sync_deployment(const struct kvctl *kvctl, const struct deployment *deployment,
 		return kvctl_say(EXIT_REFUSED,
 		    "there is no shard %llu; see kvctl shard status",
 		    (unsigned long long)number);
-	/* A restored copy must not change the deployment that it came from. */
 	if (addressed->state != SHARD_UP)
 		return shard_link_fail(addressed, &addressed->failure);
 	if (source->state != SHARD_UP)

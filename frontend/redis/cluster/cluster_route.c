@@ -65,7 +65,7 @@ cluster_route(struct resp *resp, struct buffer *out)
 	if (leader == NULL || !is_for_leader(resp))
 		return false;
 	/* The leader of a copy may announce the name of the original. */
-	if (front_shard_is_starting(front) || !routing_may_redirect(front))
+	if (front_shard_is_starting(front) || !routing_has_joined(front))
 		return false;
 	slot = resp_slot_of(&resp->call);
 	table = resp_slots_if_spread(resp->call.store);

@@ -139,17 +139,16 @@ static void
 load_topology(struct resp *resp, struct cluster_topology *topology)
 {
 	struct front *front = resp->tcp->front;
-	static const struct shard_map no_shards;
 	const struct shard_map *map = NULL;
 	const struct slot_table *table;
 	struct error ignored;
 
 	(void)!front_refresh(front, &ignored);
 	cluster_map_refresh(resp->tcp->cluster, resp->session);
+	if (view_reader_slots(front->reader) != NULL ||
+	    front->shard->is_enabled)
+		map = front_shard_client_map(front);
 	table = view_reader_slots(front->reader);
-	if (table != NULL || front->shard->is_enabled)
-		map = routing_may_redirect(front) ? front_shard_map(front)
-						  : &no_shards;
 	cluster_topology_init(topology, resp->tcp->cluster, map,
 	    table != NULL ? table->shard : 0);
 	topology->is_down = !routing_has_joined(front);

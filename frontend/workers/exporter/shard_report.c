@@ -184,7 +184,8 @@ append_ranges(struct buffer *out, const struct slot_table *table)
 }
 
 static void
-append_nodes(struct buffer *out, const struct shard_info *info)
+append_nodes(struct buffer *out, const struct shard_view *view,
+    const struct shard_info *info)
 {
 	buffer_printf(out, ",\"nodes\":[");
 	for (size_t i = 0; i < info->node_count; i++) {
@@ -194,20 +195,22 @@ append_nodes(struct buffer *out, const struct shard_info *info)
 		    i == 0 ? "" : ",", node->is_up ? "true" : "false",
 		    node->is_leader ? "true" : "false");
 		json_member_text(out, "name", node->name);
-		json_member_text(
-		    out, "status_addr", node->addresses[SHARD_PORT_STATUS]);
+		json_member_text(out, "status_addr",
+		    view->may_be_copy ? ""
+				      : node->addresses[SHARD_PORT_STATUS]);
 		buffer_append_byte(out, '}');
 	}
 	buffer_append_byte(out, ']');
 }
 
 static void
-append_shard(struct buffer *out, const struct shard_info *info, uint64_t now_ms)
+append_shard(struct buffer *out, const struct shard_view *view,
+    const struct shard_info *info, uint64_t now_ms)
 {
 	buffer_printf(out, "{\"number\":%u", info->table->shard);
 	json_member_number(out, "slots", info->table->served_count);
 	append_ranges(out, info->table);
-	append_nodes(out, info);
+	append_nodes(out, view, info);
 	json_member_number(out, "age_ms", row_age_ms(info, now_ms));
 	if (info->problem != SHARD_REACHED)
 		json_member_text(
@@ -249,7 +252,7 @@ shard_report_append_json(
 	for (size_t i = 0; i < view->map->count; i++) {
 		if (i > 0)
 			buffer_append_byte(out, ',');
-		append_shard(out, &view->map->shards[i], now_ms);
+		append_shard(out, view, &view->map->shards[i], now_ms);
 	}
 	buffer_printf(out, "]}");
 }

@@ -1,7 +1,9 @@
 #include "frontend/workers/exporter/shard_source.h"
 
 #include "common/ipc/lease_page.h"
+#include "common/ipc/start_gate.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/shard/shard_instance.h"
 #include "frontend/workers/exporter/health.h"
 
 void
@@ -37,8 +39,22 @@ find_wait(struct shard_source *source, const struct node_state *node,
 		return SHARD_WAITS_NOT;
 	if (table == NULL)
 		return SHARD_WAITS_INIT;
-	return table->instance_id == instance_id ? SHARD_WAITS_NOT
-						 : SHARD_WAITS_REJOIN;
+	return shard_instance_has_joined(table, instance_id)
+	    ? SHARD_WAITS_NOT
+	    : SHARD_WAITS_REJOIN;
+}
+
+static bool
+is_live(struct shard_source *source, const struct node_state *node,
+    const struct slot_table *table)
+{
+	const struct shard_instance instance = {.table = table,
+	    .id = read_instance_id(source, node),
+	    .has_sharder = source->is_enabled,
+	    .is_starting = start_gate_is_closed(source->runtime_directory)};
+	struct error ignored;
+
+	return shard_instance_is_live(&instance, &ignored);
 }
 
 static struct shard_move
@@ -69,6 +85,8 @@ shard_source_read(struct shard_source *source, const struct node_state *node,
 		return;
 	out->table = view_reader_slots(reader);
 	out->map = &source->stored.map;
+	out->may_be_copy =
+	    out->table != NULL && !is_live(source, node, out->table);
 	if (source->is_enabled)
 		out->wait = find_wait(source, node, out->table);
 	if (out->table != NULL && out->wait == SHARD_WAITS_NOT)

@@ -41,6 +41,7 @@ struct shard_view {
 	enum shard_wait wait;
 	/* No sharder updates the rows, so they may be long out of date. */
 	bool is_map_frozen;
+	bool may_be_copy; /* so the status page links to no node of the map */
 	const struct slot_table *table; /* NULL: the store has none */
 	const struct shard_map *map; /* set if `table` is */
 	struct shard_move move;

@@ -16,6 +16,7 @@
 #include "common/move/move_round.h"
 #include "common/os/clock.h"
 #include "common/os/path.h"
+#include "common/shard/shard_instance.h"
 #include "common/worker/settings.h"
 #include "frontend/client/moment.h"
 #include "frontend/workers/sharder/move_sink.h"
@@ -268,7 +269,7 @@ has_joined(const struct move_runner *runner)
 {
 	const struct slot_table *table = view_reader_slots(runner->reader);
 
-	return table != NULL && table->instance_id == runner->instance_id;
+	return shard_instance_has_joined(table, runner->instance_id);
 }
 
 static enum status

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/shard/shard_fence.h"
+#include "common/shard/shard_instance.h"
 
 /* Returns true if `a` has some slot with a higher epoch than `b` has it. */
 static bool
@@ -58,7 +59,7 @@ check_identity(const struct slot_table *known,
 		shard_fence_explain(table, STATUS_CONFLICT, err);
 		return SHARD_NOT_JOINED;
 	}
-	if (table->instance_id != report->instance_id) {
+	if (!shard_instance_has_joined(table, report->instance_id)) {
 		error_set(err, STATUS_CONFLICT,
 		    "the shard was restored or recovered: run 'kvctl shard "
 		    "rejoin'");
