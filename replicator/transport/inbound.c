@@ -146,6 +146,39 @@ on_ping(
 			outbound_check_recognition(transport->peers[i]);
 }
 
+static bool
+leads_to(const struct inbound *inbound, uint64_t id)
+{
+	return id != 0 && inbound->member == id && inbound->is_two_way &&
+	    inbound->silent_ticks <= QUIET_TICKS_MAX;
+}
+
+static enum recognition
+classify_sender(const struct inbound *inbound)
+{
+	const struct transport *transport = inbound->transport;
+	struct recognition_view view = {.tick_count = transport->tick_count};
+	const struct inbound *other;
+
+	for (size_t i = 0; i < TRANSPORT_PEERS_MAX && !view.is_peer; i++) {
+		const struct outbound *peer = transport->peers[i];
+
+		view.is_peer =
+		    peer != NULL && outbound_id(peer) == inbound->member;
+		if (view.is_peer)
+			view.answering = outbound_incarnation(peer);
+	}
+	/* A copy may list its own original under the name of another peer. */
+	if (inbound->member == transport->self.sender)
+		view.answering = transport->self.incarnation;
+	/* The oldest connection is the last. */
+	LIST_FOREACH(other, &transport->inbounds, link) {
+		if (leads_to(other, inbound->member))
+			view.dialing = other->incarnation;
+	}
+	return recognition_classify(&view, inbound->incarnation);
+}
+
 /*
  * A copy sends messages if it runs 0.6.0, or has counted as moved until its
  * original returned.
@@ -155,10 +188,9 @@ admit_sender(struct inbound *inbound, const struct envelope *envelope)
 {
 	enum recognition sender;
 
-	if (!recognition_applies(inbound->transport, envelope))
+	if (!recognition_applies(&inbound->transport->self, envelope))
 		return true;
-	sender = recognition_classify(
-	    inbound->transport, envelope->sender, envelope->incarnation);
+	sender = classify_sender(inbound);
 	inbound->is_from_copy = sender == RECOGNITION_COPY;
 	return sender == RECOGNITION_DIALED || sender == RECOGNITION_MOVED;
 }
@@ -222,8 +254,7 @@ tick(struct inbound *inbound)
 	if (bytes != inbound->answered_bytes)
 		inbound_pong(inbound, SLICE_EMPTY);
 	if (inbound->member != 0 && !inbound->is_two_way &&
-	    recognition_classify(inbound->transport, inbound->member,
-		inbound->incarnation) == RECOGNITION_MOVED)
+	    classify_sender(inbound) == RECOGNITION_MOVED)
 		transport_say(inbound->transport, inbound->connection,
 		    inbound->member, ENVELOPE_PING, SLICE_EMPTY);
 }
@@ -302,26 +333,6 @@ inbound_receiving(const struct inbound_list *inbounds, uint64_t from)
 		most = bytes > most ? bytes : most;
 	}
 	return most;
-}
-
-static bool
-leads_to(const struct inbound *inbound, uint64_t id)
-{
-	return id != 0 && inbound->member == id && inbound->is_two_way &&
-	    inbound->silent_ticks <= QUIET_TICKS_MAX;
-}
-
-uint64_t
-inbound_incarnation(const struct inbound_list *inbounds, uint64_t id)
-{
-	const struct inbound *inbound;
-	uint64_t oldest = 0;
-
-	LIST_FOREACH(inbound, inbounds, link) {
-		if (leads_to(inbound, id))
-			oldest = inbound->incarnation;
-	}
-	return oldest;
 }
 
 bool

@@ -29,12 +29,6 @@ void inbound_tick_all(struct inbound_list *inbounds);
 struct connection *inbound_find(const struct inbound_list *inbounds,
     uint64_t id, const char *name, bool is_behind);
 
-/*
- * Returns the incarnation of the member's oldest connection that can carry
- * messages to it; 0 if there is none.
- */
-uint64_t inbound_incarnation(const struct inbound_list *inbounds, uint64_t id);
-
 /* Returns true if that process has dialed this node by its server id. */
 bool
 inbound_is_dialed_by(const struct inbound_list *inbounds, uint64_t incarnation);

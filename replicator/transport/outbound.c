@@ -242,6 +242,20 @@ awaits_recognition(const struct outbound *outbound)
 	    outbound->answering_incarnation != 0;
 }
 
+static void
+note_copy(const struct outbound *outbound)
+{
+	if (outbound->transport->is_copy)
+		return;
+	outbound->transport->is_copy = true;
+	log_event(LOG_ERROR, "member_is_copy",
+	    "peer=%s address=%s text=\"that peer is connected to another node "
+	    "with this node's id, so this data directory is a copy, and stays "
+	    "out of that cluster. To move a member, stop its original, and "
+	    "then restart this node\"",
+	    outbound->name, outbound->address);
+}
+
 /* Call for each PONG, before `silent_ticks` is reset. */
 static bool
 check_recognized(struct outbound *outbound)
@@ -255,8 +269,7 @@ check_recognized(struct outbound *outbound)
 	/* A peer that was paused answers the PINGs of many ticks at once. */
 	outbound->unrecognized_ticks += outbound->silent_ticks > 0;
 	if (outbound->unrecognized_ticks >= UNRECOGNIZED_TICKS_MAX)
-		recognition_note_copy(
-		    transport, outbound->name, outbound->address);
+		note_copy(outbound);
 	if (transport->is_copy)
 		snprintf(outbound->failure, sizeof(outbound->failure),
 		    "this node is a copy of a member, and %.100s belongs to "
@@ -293,8 +306,9 @@ on_pong(struct outbound *outbound, const struct envelope *envelope,
 
 	outbound->answering_id = envelope->sender;
 	outbound->answering_incarnation =
-	    recognition_applies(transport, envelope) ? envelope->incarnation
-						     : 0;
+	    recognition_applies(&transport->self, envelope)
+	    ? envelope->incarnation
+	    : 0;
 	is_usable = !awaits_recognition(outbound) || check_recognized(outbound);
 	outbound->has_tls_failed = false;
 	if (outbound->id != 0 && envelope->sender != outbound->id)

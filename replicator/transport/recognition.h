@@ -6,11 +6,13 @@
  * *recognizes* one process for each member, and sends PINGs only to that one.
  * Two nodes of a cluster exchange other messages only if each recognizes the
  * other. README.md, "Copies", has the rules.
+ *
+ * Threads  Pure.
  */
 #ifndef REPLICATOR_TRANSPORT_RECOGNITION_H
 #define REPLICATOR_TRANSPORT_RECOGNITION_H
 
-#include "replicator/transport/transport.h"
+#include "replicator/protocol/envelope.h"
 
 enum recognition {
 	RECOGNITION_DIALED, /* the process answers at the member's address */
@@ -19,19 +21,20 @@ enum recognition {
 	RECOGNITION_COPY, /* another process is the member */
 };
 
+/* This node's connections with one member. An incarnation of 0 is none. */
+struct recognition_view {
+	bool is_peer; /* this node dials the member */
+	uint64_t answering; /* the incarnation at the dialed address */
+	uint64_t dialing; /* the incarnation that was recognized as moved */
+	uint64_t tick_count; /* since this node's start */
+};
+
 /* Returns true if this node has a cluster, and the sender has the same. */
 bool recognition_applies(
-    const struct transport *transport, const struct envelope *envelope);
+    const struct envelope *self, const struct envelope *envelope);
 
-/* Classifies a process that has dialed this node as the member `id`. */
+/* Classifies a process that has dialed this node with the member's id. */
 enum recognition recognition_classify(
-    const struct transport *transport, uint64_t id, uint64_t incarnation);
-
-/*
- * Records that the peer at `address` recognizes another process as this member.
- * From then on, this node talks only to members that dial it.
- */
-void recognition_note_copy(
-    struct transport *transport, const char *peer, const char *address);
+    const struct recognition_view *member, uint64_t incarnation);
 
 #endif

@@ -24,7 +24,7 @@ struct transport {
 	struct loop_watch *acceptable; /* of the listener */
 	struct loop_timer *tick;
 	uint64_t tick_count;
-	bool is_copy; /* see recognition_note_copy() */
+	bool is_copy; /* of a member, so it talks only to those that dial it */
 	struct outbound *peers[TRANSPORT_PEERS_MAX];
 	struct inbound_list inbounds;
 	size_t inbound_count;
