@@ -34,19 +34,25 @@ is_for_system(const struct kvctl *kvctl)
 	    path_exists(RUNTIME_DIR_SYSTEM "/" SOCKET_NAME);
 }
 
+/* In another container, the owner's path may be missing or empty. */
 static bool
-stat_lock(struct slice directory, struct stat *out)
+is_other_store(struct slice owner, const char *directory)
 {
-	char path[PATH_BYTES_MAX];
+	char path[PATH_BYTES_MAX - sizeof("/" STORE_LOCK_NAME)];
+	char lock[PATH_BYTES_MAX];
+	struct stat ours;
+	struct stat theirs;
 
-	snprintf(path, sizeof(path), "%.*s/" STORE_LOCK_NAME,
-	    (int)directory.size, (const char *)directory.data);
-	return stat(path, out) == 0;
+	text_copy(path, sizeof(path), owner);
+	path_join(lock, path, STORE_LOCK_NAME);
+	return path_exists(lock) && stat(path, &theirs) == 0 &&
+	    stat(directory, &ours) == 0 &&
+	    (ours.st_dev != theirs.st_dev || ours.st_ino != theirs.st_ino);
 }
 
 /*
  * Until its first start, a copied data directory names the runtime directory of
- * its original. In another container, the owner's path may not exist.
+ * its original.
  */
 static enum status
 check_runtime_owner(
@@ -59,17 +65,13 @@ check_runtime_owner(
 	struct slice store_id;
 	struct slice owner;
 	struct error ignored;
-	struct stat ours;
-	struct stat theirs;
 
 	path_join(path, runtime, "owner");
 	if (file_read_whole(file_system_real(), path, PATH_BYTES_MAX, &text,
 		&ignored) == STATUS_OK)
 		rest = buffer_slice(&text);
 	if (text_cut(&rest, '\n', &store_id) && text_cut(&rest, '\n', &owner) &&
-	    stat_lock(owner, &theirs) &&
-	    (!stat_lock(slice_of_string(directory), &ours) ||
-		ours.st_dev != theirs.st_dev || ours.st_ino != theirs.st_ino))
+	    is_other_store(owner, directory))
 		status = error_set(err, STATUS_UNAVAILABLE,
 		    "no node is running in %.80s: its file \"runtime\" leads "
 		    "to "
