@@ -294,7 +294,7 @@ large_buckets_edit_cost(const struct bucket_change *change, uint32_t bucket,
 		return size;
 	if (value == NULL)
 		return uncopied;
-	/* Each change of the header's length is a copy, and it can alternate. */
+	/* Each change of the header length is a copy, and may alternate. */
 	if (size - row_edit_size(value->edit) <
 	    old.size - value->edit->row.size)
 		return size;
