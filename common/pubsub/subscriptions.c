@@ -66,6 +66,19 @@ subscriptions_count(const struct subscriptions *subscriptions,
 	return entry == NULL ? 0 : entry->counts[whose];
 }
 
+uint64_t
+subscriptions_sum(const struct subscriptions *subscriptions,
+    enum subscription kind, struct slice name, enum subscriber farthest)
+{
+	const struct entry *entry =
+	    name_table_find(&subscriptions->kinds[kind], 0, name);
+	uint64_t sum = 0;
+
+	for (unsigned i = 0; entry != NULL && i <= farthest; i++)
+		sum += entry->counts[i];
+	return sum;
+}
+
 bool
 subscriptions_next(const struct subscriptions *subscriptions,
     enum subscription kind, size_t *place, struct slice *name,

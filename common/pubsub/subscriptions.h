@@ -56,6 +56,10 @@ void subscriptions_change(struct subscriptions *subscriptions,
 uint64_t subscriptions_count(const struct subscriptions *subscriptions,
     enum subscription kind, struct slice name, enum subscriber whose);
 
+/* Adds up the counts from SUBSCRIBER_OWN to `farthest`, with one lookup. */
+uint64_t subscriptions_sum(const struct subscriptions *subscriptions,
+    enum subscription kind, struct slice name, enum subscriber farthest);
+
 /*
  * Goes over the names of a kind that have some, from *place 0 on, while nothing
  * is changed. `counts` has one for each enum subscriber; both are borrowed

@@ -503,15 +503,8 @@ uint64_t
 messages_count(const struct messages *messages, enum subscription kind,
     struct slice name, bool on_all)
 {
-	const struct subscriptions *subscriptions = messages->subscriptions;
-	uint64_t count =
-	    subscriptions_count(subscriptions, kind, name, SUBSCRIBER_OWN) +
-	    subscriptions_count(subscriptions, kind, name, SUBSCRIBER_NODE);
-
-	if (on_all)
-		count += subscriptions_count(
-		    subscriptions, kind, name, SUBSCRIBER_CLUSTER);
-	return count;
+	return subscriptions_sum(messages->subscriptions, kind, name,
+	    on_all ? SUBSCRIBER_CLUSTER : SUBSCRIBER_NODE);
 }
 
 bool
