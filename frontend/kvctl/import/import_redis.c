@@ -238,6 +238,7 @@ run_check(struct live_group *group)
 		    source_check_later_steps(
 			&live->source, &live->facts, &err) != STATUS_OK)
 			return kvctl_fail(&err);
+		source_replicas_check(&live->gate.replicas);
 		code = redis_check(live);
 		worst = code > worst ? code : worst;
 	}

@@ -260,6 +260,9 @@ struct live_lag live_import_measure(const struct live_import *live);
 /* Shows now and then how far it has come. */
 void live_import_show(struct live_import *live);
 
+/* With -o json, prints a status line now, for its list of open replicas. */
+void live_group_show_replicas(const struct live_group *group);
+
 /* Prints how to end the import if its source does not come back. */
 void live_import_hint_finish(void);
 

@@ -99,8 +99,24 @@ summarize(const struct live_group *group, struct summary *out)
 	}
 }
 
+static json_t *
+list_open_replicas(const struct live_group *group)
+{
+	json_t *list = json_array();
+
+	FOR_EACH_IMPORT(live, group) {
+		const char *endpoint;
+		unsigned index = 0;
+
+		while ((endpoint = source_replicas_next_open(
+			    &live->gate.replicas, &index)) != NULL)
+			json_array_append_new(list, json_string(endpoint));
+	}
+	return list;
+}
+
 static void
-show_json(const struct summary *sum)
+show_json(const struct live_group *group, const struct summary *sum)
 {
 	static const char *const phases[] = {
 	    [REPLICA_CONNECTING] = "connecting",
@@ -110,13 +126,27 @@ show_json(const struct summary *sum)
 	    [REPLICA_FAILED] = "failed",
 	};
 
-	output_json(json_pack("{s:s, s:b, s:I, s:f, s:I, s:I, s:I, s:I, s:I}",
-	    "link", phases[sum->link.phase], "copied", sum->is_copied,
-	    "behind_bytes", (json_int_t)sum->lag.bytes, "behind_seconds",
+	output_json(json_pack(
+	    "{s:s, s:b, s:I, s:f, s:I, s:I, s:I, s:I, s:I, s:o}", "link",
+	    phases[sum->link.phase], "copied", sum->is_copied, "behind_bytes",
+	    (json_int_t)sum->lag.bytes, "behind_seconds",
 	    (double)sum->lag.ms / 1000, "commands", (json_int_t)sum->commands,
 	    "copy_bytes", (json_int_t)sum->link.copy_bytes, "keys",
 	    (json_int_t)sum->keys, "split_transactions", (json_int_t)sum->split,
-	    "pending_documents", (json_int_t)sum->documents));
+	    "pending_documents", (json_int_t)sum->documents, "open_replicas",
+	    list_open_replicas(group)));
+	fflush(stdout);
+}
+
+void
+live_group_show_replicas(const struct live_group *group)
+{
+	struct summary sum;
+
+	if (!group->imports->kvctl->is_json)
+		return;
+	summarize(group, &sum);
+	show_json(group, &sum);
 }
 
 static void
@@ -171,8 +201,7 @@ live_import_show(struct live_import *live)
 		live_import_hint_finish();
 	}
 	if (live->kvctl->is_json) {
-		show_json(&sum);
-		fflush(stdout);
+		show_json(group, &sum);
 		return;
 	}
 	show_text(&sum);

@@ -451,7 +451,7 @@ begin_cutover(struct live_import *live, struct error *err)
 		return err->code;
 	live->replica_count = facts->replication.replica_count;
 	/* Clients would wait for a replica that is down. */
-	source_replicas_find(&live->gate.replicas);
+	source_replicas_check(&live->gate.replicas);
 	live->gate.was_refusing = facts->refuses_writes;
 	import_print("the cutover will raise min-replicas-to-write on %s, "
 		     "so that it refuses writes%s; %s undoes that",
@@ -491,6 +491,7 @@ live_import_switch(struct live_group *group)
 		return kvctl_fail(&err);
 	if (for_all(group, begin_cutover, &err) != STATUS_OK)
 		return go_back(group, &err);
+	live_group_show_replicas(group);
 	kvctl_catch_signals();
 	/* An export cannot read from or write to several shards. */
 	if (group->count == 1 && !group->imports->targets.is_sharded)
@@ -502,6 +503,7 @@ live_import_switch(struct live_group *group)
 	    live_group_check_layout(group, &err) != STATUS_OK ||
 	    for_all(group, live_documents_end, &err) != STATUS_OK)
 		return go_back(group, &err);
+	live_group_show_replicas(group);
 	if (for_all(group, record_decision, &err) != STATUS_OK)
 		return kvctl_say(EXIT_OUTCOME_UNKNOWN,
 		    "the node may not have recorded the cutover: %s. The "

@@ -13,6 +13,7 @@ struct source_replica {
 	struct redis_source source;
 	struct source_facts facts;
 	struct error failure; /* why the server is left alone */
+	bool stays_open; /* and a warning has said so */
 };
 
 void
@@ -37,6 +38,27 @@ is_cluster_node(struct source_replica *replica, struct slice node_id)
 	    redis_source_cluster_nodes(&replica->source, &nodes, &ignored) ==
 	    STATUS_OK &&
 	    slice_equal(cluster_nodes_own_id(nodes), node_id);
+}
+
+static void
+check_config_rights(struct source_replica *replica)
+{
+	static const char *const probes[] = {"CONFIG GET min-slaves-to-write",
+	    "CONFIG SET min-slaves-to-write invalid"};
+
+	for (size_t i = 0; i < sizeof(probes) / sizeof(probes[0]); i++) {
+		bool is_allowed;
+		struct error err;
+
+		if (redis_source_allows(&replica->source, probes[i],
+			&is_allowed, &err) != STATUS_OK) {
+			replica->failure = err;
+			return;
+		}
+		if (!is_allowed)
+			error_set(&replica->failure, STATUS_INVALID,
+			    "it refuses CONFIG");
+	}
 }
 
 /*
@@ -70,6 +92,8 @@ add_replica(struct source_replicas *replicas, const char *endpoint,
 		!is_cluster_node(replica, node_id)))
 		error_set(&replica->failure, STATUS_INVALID,
 		    "the server at that address does not replicate the source");
+	else
+		check_config_rights(replica);
 }
 
 /* Parses lines such as "slave0:ip=10.0.0.2,port=6379,state=online". */
@@ -123,8 +147,8 @@ add_cluster_nodes(struct source_replicas *replicas, struct error *err)
 	return STATUS_OK;
 }
 
-void
-source_replicas_find(struct source_replicas *replicas)
+static void
+find_replicas(struct source_replicas *replicas)
 {
 	struct error err;
 
@@ -143,10 +167,46 @@ source_replicas_find(struct source_replicas *replicas)
 	}
 }
 
+static void
+report_open(const struct source_replicas *replicas,
+    struct source_replica *replica, const struct error *reason)
+{
+	replica->stays_open = true;
+	replicas->report(
+	    "warning: after the cutover, the replica %s will accept writes if "
+	    "it is promoted (%s); stop it before its master, or run CONFIG SET "
+	    "min-replicas-to-write 1000000 there",
+	    replica->address.endpoint, reason->text);
+}
+
+void
+source_replicas_check(struct source_replicas *replicas)
+{
+	find_replicas(replicas);
+	for (unsigned i = 0; i < replicas->count; i++)
+		if (replicas->all[i]->failure.code != STATUS_OK)
+			report_open(replicas, replicas->all[i],
+			    &replicas->all[i]->failure);
+}
+
+const char *
+source_replicas_next_open(
+    const struct source_replicas *replicas, unsigned *index)
+{
+	while (*index < replicas->count) {
+		const struct source_replica *replica =
+		    replicas->all[(*index)++];
+
+		if (replica->stays_open)
+			return replica->address.endpoint;
+	}
+	return NULL;
+}
+
 void
 source_replicas_refuse_writes(struct source_replicas *replicas)
 {
-	source_replicas_find(replicas);
+	find_replicas(replicas);
 	for (unsigned i = 0; i < replicas->count; i++) {
 		struct source_replica *replica = replicas->all[i];
 		struct error err = replica->failure;
@@ -159,19 +219,14 @@ source_replicas_refuse_writes(struct source_replicas *replicas)
 			    "it is promoted; %s undoes that",
 			    replica->address.endpoint, replica->facts.undo);
 		else
-			replicas->report(
-			    "warning: the replica %s will accept writes if it "
-			    "is promoted (%s); stop it before its master, or "
-			    "run CONFIG SET min-replicas-to-write 1000000 "
-			    "there",
-			    replica->address.endpoint, err.text);
+			report_open(replicas, replica, &err);
 	}
 }
 
 void
 source_replicas_allow_writes(struct source_replicas *replicas)
 {
-	source_replicas_find(replicas);
+	find_replicas(replicas);
 	for (unsigned i = 0; i < replicas->count; i++) {
 		struct source_replica *replica = replicas->all[i];
 		struct error err = replica->failure;

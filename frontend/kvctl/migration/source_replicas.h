@@ -26,9 +26,13 @@ void source_replicas_deinit(struct source_replicas *replicas);
 
 /*
  * Connects to the master's replicas, to theirs, and to the disconnected ones
- * that a Redis Cluster lists. A later call adds those that have joined since.
+ * that a Redis Cluster lists. Warns of each one that cannot be closed.
  */
-void source_replicas_find(struct source_replicas *replicas);
+void source_replicas_check(struct source_replicas *replicas);
+
+/* Returns the next address that a warning has named, or NULL. Start at 0. */
+const char *source_replicas_next_open(
+    const struct source_replicas *replicas, unsigned *index);
 
 /* Finds the replicas, and calls redis_source_refuse_writes() for each. */
 void source_replicas_refuse_writes(struct source_replicas *replicas);
