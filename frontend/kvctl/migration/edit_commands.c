@@ -7,6 +7,8 @@
 
 /* Lua's unpack() fails at some thousand values. */
 #define SCRIPT_ARGUMENTS_MAX 1000
+/* Lua copies its arguments, and has little memory on a small node. */
+#define SCRIPT_BYTES_MAX (1u << 20)
 
 static struct slice
 record_key(const struct edit_output *output, struct slice key)
@@ -41,7 +43,8 @@ add_script(const struct edit_output *output, const char *action,
 	words[used++] = digit_of(state);
 	words[used++] = digit_of(output->mode);
 	words[used++] = record_key(output, arguments[0]);
-	return output->add(output->context, arguments[0], words, used, err);
+	return output->add(
+	    output->context, output->database, arguments[0], words, used, err);
 }
 
 static bool
@@ -51,8 +54,39 @@ fits_script(const struct json_edit *edit)
 
 	for (size_t i = 0; i < edit->count; i++)
 		bytes += edit->arguments[i].size;
-	return edit->count <= SCRIPT_ARGUMENTS_MAX &&
-	    bytes <= EDIT_REPLAYED_BYTES_MAX;
+	return edit->count <= SCRIPT_ARGUMENTS_MAX && bytes <= SCRIPT_BYTES_MAX;
+}
+
+/* Records a key without the script. A plain edit keeps an earlier doubt. */
+static enum status
+add_record(const struct edit_output *output, struct slice key,
+    enum edit_state state, struct error *err)
+{
+	if (output->support == EDIT_SUPPORT_NONE ||
+	    (state == EDIT_REPLAYED && output->mode == EDIT_MODE_REPLAY))
+		return STATUS_OK;
+	edited_documents_expect(output->edited, output->database, key);
+	return output->add(output->context, output->database, key,
+	    WORDS(slice_of_string(state == EDIT_REPLAYED ? "HSETNX" : "HSET"),
+		record_key(output, key), key, digit_of(state)),
+	    err);
+}
+
+/*
+ * Edits are replayed so that --finish has them. But an unsupported regular
+ * expression fails the whole transaction, even in the script. So does an option
+ * such as FPHA outside it.
+ */
+static bool
+is_left_to_read(const struct edit_output *output, struct slice name,
+    const struct json_edit *edit)
+{
+	if (output->mode != EDIT_MODE_READ || !edit->is_ambiguous ||
+	    output->support == EDIT_SUPPORT_NONE || edit->count < 2)
+		return false;
+	return (slice_is_word(name, "JSON.SET") && edit->count > 4) ||
+	    memmem(edit->arguments[1].data, edit->arguments[1].size, "=~", 2) !=
+	    NULL;
 }
 
 static enum status
@@ -63,21 +97,28 @@ add_edit(const struct edit_output *output, const struct slice *words,
 	struct slice key = arguments[0];
 	enum edit_state state =
 	    edit->is_ambiguous ? EDIT_AMBIGUOUS : EDIT_REPLAYED;
+	enum status status;
 
-	edited_documents_expect(output->edited, output->database, key);
-	if (fits_script(edit))
-		return add_script(output, edit->sets_root ? "replace" : "edit",
-		    state, words[0], arguments, edit->count, err);
-	if (output->mode == EDIT_MODE_READ)
-		return add_script(
-		    output, "note", EDIT_MISSING, words[0], WORDS(key), err);
-	if (add_script(output, edit->sets_root ? "replace" : "note", state,
-		words[0], WORDS(key), err) != STATUS_OK)
-		return err->code;
+	if (is_left_to_read(output, words[0], edit))
+		return add_record(output, key, EDIT_MISSING, err);
+	if (output->support == EDIT_SUPPORT_SCRIPT) {
+		edited_documents_expect(output->edited, output->database, key);
+		if (fits_script(edit))
+			return add_script(output,
+			    edit->sets_root ? "replace" : "edit", state,
+			    words[0], arguments, edit->count, err);
+		status =
+		    add_script(output, edit->sets_root ? "replace" : "note",
+			state, words[0], WORDS(key), err);
+	} else {
+		status = add_record(output, key, state, err);
+	}
+	if (status != STATUS_OK)
+		return status;
 	if (!slice_is_word(words[0], "JSON.MSET"))
-		return output->add(
-		    output->context, key, words, 1 + edit->count, err);
-	return output->add(output->context, key,
+		return output->add(output->context, output->database, key,
+		    words, 1 + edit->count, err);
+	return output->add(output->context, output->database, key,
 	    WORDS(slice_of_string("JSON.SET"), key, arguments[1], arguments[2]),
 	    err);
 }
@@ -96,6 +137,25 @@ edit_commands_replay(const struct edit_output *output,
 	return status;
 }
 
+/*
+ * Only the script can read the old key's state. If nothing will be read, all
+ * recorded keys are doubtful.
+ */
+static enum status
+copy_record(const struct edit_output *output, struct slice key,
+    unsigned new_database, struct slice new_key, struct error *err)
+{
+	struct edit_output destination = *output;
+
+	if (!edited_documents_may_have(output->edited, output->database, key) ||
+	    new_database > target_set_last_database(output->targets))
+		return STATUS_OK;
+	destination.database = new_database;
+	return add_record(&destination, new_key,
+	    output->mode == EDIT_MODE_REPLAY ? EDIT_AMBIGUOUS : EDIT_REPLAYED,
+	    err);
+}
+
 /* RENAME, RENAMENX, MOVE and COPY pass the record on to the new key. */
 static enum status
 prepare_transfer(const struct edit_output *output, const struct slice *words,
@@ -112,6 +172,9 @@ prepare_transfer(const struct edit_output *output, const struct slice *words,
 	if ((number.size > 0 && !decimal_parse(number, &database)) ||
 	    (database == output->database && slice_equal(new_key, words[1])))
 		return STATUS_OK;
+	if (output->support != EDIT_SUPPORT_SCRIPT)
+		return copy_record(
+		    output, words[1], (unsigned)database, new_key, err);
 	if (edited_documents_may_have(
 		output->edited, output->database, words[1]))
 		edited_documents_expect(
@@ -148,10 +211,12 @@ prepare_key(const struct edit_output *output, const struct slice *words,
 	const char *action = "overwrite";
 
 	if (command_names_have("DEL UNLINK JSON.DEL JSON.FORGET", words[0]))
-		return output->add(output->context, key,
+		return output->add(output->context, output->database, key,
 		    WORDS(
 			slice_of_string("HDEL"), record_key(output, key), key),
 		    err);
+	if (output->support != EDIT_SUPPORT_SCRIPT)
+		return STATUS_OK;
 	if (command_names_have(
 		"EXPIRE PEXPIRE EXPIREAT PEXPIREAT PERSIST", words[0]))
 		action = "expire";

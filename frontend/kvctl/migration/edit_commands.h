@@ -5,6 +5,7 @@
 #ifndef FRONTEND_KVCTL_MIGRATION_EDIT_COMMANDS_H
 #define FRONTEND_KVCTL_MIGRATION_EDIT_COMMANDS_H
 
+#include "frontend/kvctl/migration/edit_support.h"
 #include "frontend/kvctl/migration/edited_documents.h"
 
 struct edit_output {
@@ -12,9 +13,10 @@ struct edit_output {
 	const struct target_set *targets;
 	unsigned database; /* of the node */
 	enum edit_mode mode;
+	enum edit_support support;
 	const char *script_digest;
 	/* Queues a command for the target that has the key. */
-	enum status (*add)(void *context, struct slice key,
+	enum status (*add)(void *context, unsigned database, struct slice key,
 	    const struct slice *words, size_t count, struct error *err);
 	void *context;
 };

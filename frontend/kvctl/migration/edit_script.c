@@ -5,15 +5,11 @@
 
 #include <openssl/sha.h>
 
-#define QUOTED(text) #text
-#define DIGITS(number) QUOTED(number)
-
 /* clang-format off */
 const char edit_script[] =
     "if #ARGV == 0 then return end "
     "local REPLAYED, DEADLINE, AMBIGUOUS, MISSING = 0, 1, 2, 3 "
     "local MODE_READ, MODE_REPLAY = '0', '2' "
-    "local BYTES_MAX = " DIGITS(EDIT_REPLAYED_BYTES_MAX) " "
     "local call, try, max, last = redis.call, redis.pcall, math.max, #ARGV - 4 "
     "local name, key = ARGV[1]:upper(), ARGV[2] "
     "local action, state, mode, record = unpack(ARGV, last + 1) "
@@ -60,8 +56,7 @@ const char edit_script[] =
 
     "if action == 'edit' then "
     "  state = max(state, old or REPLAYED) "
-    "  local skips = mode == MODE_READ and (state >= AMBIGUOUS or "
-    "    (tonumber(try('JSON.DEBUG', 'MEMORY', key)) or 0) > BYTES_MAX) "
+    "  local skips = mode == MODE_READ and state == MISSING "
     "  note(skips and MISSING or max(state, replay())) "
     "elseif action == 'replace' then "
     /* Valkey removes the deadline, and Redis keeps it. */

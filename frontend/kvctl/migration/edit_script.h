@@ -26,8 +26,6 @@
 #ifndef FRONTEND_KVCTL_MIGRATION_EDIT_SCRIPT_H
 #define FRONTEND_KVCTL_MIGRATION_EDIT_SCRIPT_H
 
-/* Replaying one edit rewrites the whole document, so larger ones are read. */
-#define EDIT_REPLAYED_BYTES_MAX 262144
 #define EDIT_SCRIPT_DIGEST_BYTES 40
 
 /* The script has the same numbers, and stores them. */
@@ -39,7 +37,7 @@ enum edit_state {
 };
 
 enum edit_mode {
-	/* Records all edits, and replays the plain ones of small documents. */
+	/* Records all edits, and replays all but the risky ones. */
 	EDIT_MODE_READ = 0,
 	/* While the source is unreachable: records and replays all edits. */
 	EDIT_MODE_DEFER = 1,

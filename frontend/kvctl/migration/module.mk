@@ -9,6 +9,7 @@ $(call library,frontend/kvctl/migration,\
     document_reader.c\
     edit_commands.c\
     edit_script.c\
+    edit_support.c\
     edited_documents.c\
     export_progress.c\
     function_libraries.c\

@@ -22,6 +22,8 @@
 #define LEFT_OUT_MAX 16
 #define NAME_BYTES_MAX 24
 #define KEY_BYTES_SHOWN 100
+/* All script calls of a transaction share one scripts.timeout. */
+#define SCRIPTED_EDITS_MAX 2000
 /* The limits of a node. */
 #define ARGUMENT_BYTES_MAX (64u << 20)
 #define REQUEST_BYTES_MAX (65u << 20)
@@ -38,6 +40,8 @@ struct stream_applier {
 	unsigned count;
 	uint64_t horizon_ms;
 	struct node_command made;
+	enum edit_support edit_support;
+	bool has_warned; /* of more than SCRIPTED_EDITS_MAX */
 	struct resp_parser parser;
 	uint64_t parsed; /* the position of the next bytes */
 	bool is_in_command; /* of which only a part is parsed */
@@ -48,6 +52,7 @@ struct stream_applier {
 	/* Of the current command or MULTI: */
 	struct target_stream *first_written; /* or NULL */
 	bool is_split; /* it writes keys of another target too */
+	size_t edit_count;
 	uint64_t taken;
 	struct left_out left_out[LEFT_OUT_MAX];
 };
@@ -332,23 +337,30 @@ refuse_command(struct stream_applier *applier, struct slice name,
 
 /* Adds a command for the target that has the key. */
 static enum status
-add_for_key(void *context, struct slice key, const struct slice *words,
-    size_t count, struct error *err)
+add_in_database(void *context, unsigned database, struct slice key,
+    const struct slice *words, size_t count, struct error *err)
 {
 	struct stream_applier *applier = context;
 	const struct target_set *set = applier->options.targets;
-	int database = node_database(applier);
 	const struct import_target *target =
-	    target_set_find(set, (unsigned)database, key);
+	    target_set_find(set, database, key);
 	struct target_stream *stream = &applier->streams[target - set->targets];
 
-	if (target_stream_select(stream, database, err) != STATUS_OK)
+	if (target_stream_select(stream, (int)database, err) != STATUS_OK)
 		return err->code;
 	target_stream_add(stream, words, count);
 	if (applier->first_written == NULL)
 		applier->first_written = stream;
 	applier->is_split |= stream != applier->first_written;
 	return STATUS_OK;
+}
+
+static enum status
+add_for_key(struct stream_applier *applier, struct slice key,
+    const struct slice *words, size_t count, struct error *err)
+{
+	return add_in_database(
+	    applier, (unsigned)node_database(applier), key, words, count, err);
 }
 
 /* Adds a command whose keys are in several slots, as one for each key. */
@@ -381,7 +393,8 @@ edit_output_of(struct stream_applier *applier)
 		? document_reader_mode(options->reader)
 		: EDIT_MODE_REPLAY,
 	    .script_digest = applier->state.script_digest,
-	    .add = add_for_key,
+	    .support = applier->edit_support,
+	    .add = add_in_database,
 	    .context = applier};
 }
 
@@ -395,6 +408,19 @@ add_json_edit(struct stream_applier *applier, struct error *err)
 		document_reader_probe(applier->options.reader,
 		    (unsigned)node_database(applier), made->words[1]);
 	output = edit_output_of(applier);
+	applier->edit_count +=
+	    slice_is_word(made->words[0], "JSON.MSET") ? made->count / 3 : 1;
+	if (output.support == EDIT_SUPPORT_SCRIPT &&
+	    applier->edit_count > SCRIPTED_EDITS_MAX) {
+		output.support = EDIT_SUPPORT_HASH;
+		if (!applier->has_warned)
+			output.targets->targets->writer.link.report(
+			    "warning: a transaction has over %d JSON edits. If "
+			    "its documents cannot be read again, only some "
+			    "ambiguous edits will be named",
+			    SCRIPTED_EDITS_MAX);
+		applier->has_warned = true;
+	}
 	return edit_commands_replay(&output, made->words, made->count, err);
 }
 
@@ -470,6 +496,7 @@ add_change(struct stream_applier *applier, const struct stream_command *command,
 	struct slice name = command->words[0];
 	enum command_use use = node_command_make(
 	    made, &set->scope, applier->database, applier->horizon_ms, command);
+	bool is_edit;
 
 	applier->state.holds_fields = made->timed.holds_fields;
 	if (use == COMMAND_OUTSIDE)
@@ -484,7 +511,14 @@ add_change(struct stream_applier *applier, const struct stream_command *command,
 		    applier, name, "also affects keys outside the import", err);
 	if (set->is_sharded && command_names_have("FLUSHALL FLUSHDB", name))
 		return flush_databases(applier, false, err);
-	if (json_command_edits(made->words, made->count))
+	is_edit = json_command_edits(made->words, made->count);
+	/* An import without documents causes no refusals in the node's log. */
+	if (applier->edit_support == EDIT_SUPPORT_UNKNOWN &&
+	    (is_edit || edited_documents_count(applier->options.edited) > 0) &&
+	    edit_support_probe(applier->options.targets, &applier->edit_support,
+		err) != STATUS_OK)
+		return err->code;
+	if (is_edit)
 		return add_json_edit(applier, err);
 	if (!slice_is_word(name, "FUNCTION"))
 		return add_write(applier, command, err);
@@ -551,6 +585,7 @@ add(struct stream_applier *applier, const struct stream_command *command,
 		applier->first_written->split_count++;
 	applier->first_written = NULL;
 	applier->is_split = false;
+	applier->edit_count = 0;
 	applier->state.position = applier->position;
 	applier->state.database = applier->database;
 	for (unsigned i = 0; i < applier->count; i++)

@@ -139,22 +139,34 @@ delete_page(void *context, const struct key_page *page, struct error *err)
 	return node_link_run(deletion->link, send_deletions, deletion, err);
 }
 
+/* A user who may not use the record's key has none (edit_support.h). */
+static enum status
+delete_edit_record(
+    struct import_target *target, unsigned database, struct error *err)
+{
+	const struct redis_reply *reply;
+
+	if (node_link_request(&target->writer.link, database,
+		WORDS(
+		    slice_of_string("DEL"), slice_of_string(target->edits_key)),
+		&reply, err) == STATUS_OK ||
+	    strstr(err->text, "NOPERM") != NULL)
+		return STATUS_OK;
+	return err->code;
+}
+
 enum status
 target_marks_clear(const struct target_set *set, struct import_target *target,
     int database, struct error *err)
 {
 	struct deletion deletion = {.set = set, .link = &target->writer.link};
-	const struct redis_reply *reply;
 
 	for (unsigned i = target->first_database; i <= target->last_database;
 	     i++)
 		if ((database < 0 || (unsigned)database == i) &&
 		    (node_link_scan(deletion.link, i, &set->scope.keys,
 			 delete_page, &deletion, err) != STATUS_OK ||
-			node_link_request(deletion.link, i,
-			    WORDS(slice_of_string("DEL"),
-				slice_of_string(target->edits_key)),
-			    &reply, err) != STATUS_OK))
+			delete_edit_record(target, i, err) != STATUS_OK))
 			return err->code;
 	return STATUS_OK;
 }

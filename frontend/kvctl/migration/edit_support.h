@@ -1,0 +1,22 @@
+/*
+ * edit_support - finds out how the targets can keep the record of edited
+ * documents. Release 0.6.0 kept none, so an import must also work on a node
+ * without Lua, and for a user who may run only the source's commands.
+ */
+#ifndef FRONTEND_KVCTL_MIGRATION_EDIT_SUPPORT_H
+#define FRONTEND_KVCTL_MIGRATION_EDIT_SUPPORT_H
+
+#include "frontend/kvctl/migration/target_set.h"
+
+enum edit_support {
+	EDIT_SUPPORT_UNKNOWN,
+	EDIT_SUPPORT_NONE, /* edits are only replayed */
+	EDIT_SUPPORT_HASH, /* hash commands record what the syntax shows */
+	EDIT_SUPPORT_SCRIPT, /* edit_script.h also looks at the data */
+};
+
+/* Returns what all targets support, and warns of a lack. Writes nothing. */
+enum status edit_support_probe(struct target_set *targets,
+    enum edit_support *out, struct error *err) MUST_CHECK;
+
+#endif
