@@ -80,7 +80,7 @@ set_up(const struct commands *type, unsigned count, size_t bytes_max)
 	reads = memory_store_reads(store);
 	overlay = overlay_create(&reads);
 	overlay->budget_bytes = bytes_max;
-	commands = script_commands_create(overlay, &server, NULL);
+	commands = script_commands_create(overlay, &server, NULL, NULL);
 	overlay_reset(overlay, NOW_MS);
 	overlay_begin(overlay, 1);
 	script_commands_reset(commands, &(struct resp_staging){0});
