@@ -165,16 +165,20 @@ classify_sender(const struct inbound *inbound)
 
 		view.is_peer =
 		    peer != NULL && outbound_id(peer) == inbound->member;
-		if (view.is_peer)
-			view.answering = outbound_incarnation(peer);
+		if (!view.is_peer)
+			continue;
+		view.answering = outbound_incarnation(peer);
+		view.is_silent = outbound_is_silent(peer);
 	}
 	/* A copy may list its own original under the name of another peer. */
 	if (inbound->member == transport->self.sender)
 		view.answering = transport->self.incarnation;
 	/* The oldest connection is the last. */
 	LIST_FOREACH(other, &transport->inbounds, link) {
-		if (leads_to(other, inbound->member))
-			view.dialing = other->incarnation;
+		if (view.answering != 0 || !leads_to(other, inbound->member))
+			continue;
+		view.dialing = other->incarnation;
+		view.is_silent = other->silent_ticks > 0;
 	}
 	return recognition_classify(&view, inbound->incarnation);
 }
@@ -241,8 +245,11 @@ tick(struct inbound *inbound)
 	inbound->noted_bytes = bytes;
 	if (inbound->is_from_copy)
 		log_copy(inbound);
+	/* More PONGs would make a dead member's successor count as a copy. */
 	if (inbound->silent_ticks >= SILENT_TICKS_MAX ||
-	    inbound->is_from_copy) {
+	    inbound->is_from_copy ||
+	    (inbound->member != 0 &&
+		classify_sender(inbound) == RECOGNITION_UNDECIDED)) {
 		connection_close(inbound->connection);
 		inbound_free(inbound);
 		return;

@@ -31,7 +31,7 @@
 #define SECOND_SILENT_TICKS_MAX failure_timeout(SILENCE_OF_MEMBER, 20)
 /*
  * A peer that answers for this long without recognizing this node is connected
- * to its original. A connection to a dead predecessor would have timed out.
+ * to its original. While that is silent, the peer closes the connection.
  */
 #define UNRECOGNIZED_TICKS_MAX (2 * SILENT_TICKS_MAX)
 
@@ -266,6 +266,9 @@ check_recognized(struct outbound *outbound)
 	    inbound_is_dialed_by(
 		&transport->inbounds, outbound->answering_incarnation))
 		return true;
+	/* A node that has taken over a peer's address dials itself there. */
+	if (outbound->answering_id == transport->self.sender)
+		return false;
 	/* A peer that was paused answers the PINGs of many ticks at once. */
 	outbound->unrecognized_ticks += outbound->silent_ticks > 0;
 	if (outbound->unrecognized_ticks >= UNRECOGNIZED_TICKS_MAX)
@@ -634,6 +637,12 @@ outbound_incarnation(const struct outbound *outbound)
 	return outbound->answering_id == outbound->id
 	    ? outbound->answering_incarnation
 	    : 0;
+}
+
+bool
+outbound_is_silent(const struct outbound *outbound)
+{
+	return outbound->silent_ticks > 1;
 }
 
 void

@@ -32,6 +32,9 @@ uint64_t outbound_id(const struct outbound *outbound);
 /* Returns the incarnation of the peer if it answers at its address, else 0. */
 uint64_t outbound_incarnation(const struct outbound *outbound);
 
+/* Returns true if the peer has sent nothing between the last two ticks. */
+bool outbound_is_silent(const struct outbound *outbound);
+
 /* Sends a PING now on each connection that waits for a peer's recognition. */
 void outbound_check_recognition(struct outbound *outbound);
 

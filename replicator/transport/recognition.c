@@ -21,13 +21,16 @@ enum recognition
 recognition_classify(
     const struct recognition_view *member, uint64_t incarnation)
 {
+	enum recognition other =
+	    member->is_silent ? RECOGNITION_UNDECIDED : RECOGNITION_COPY;
+
 	if (member->answering != 0)
 		return member->answering == incarnation ? RECOGNITION_DIALED
-							: RECOGNITION_COPY;
+							: other;
 	if (member->is_peer && member->tick_count < START_TICKS)
 		return RECOGNITION_PENDING;
 	/* The original may be behind a firewall that is open in one way. */
 	return member->dialing == 0 || member->dialing == incarnation
 	    ? RECOGNITION_MOVED
-	    : RECOGNITION_COPY;
+	    : other;
 }

@@ -18,6 +18,7 @@ enum recognition {
 	RECOGNITION_DIALED, /* the process answers at the member's address */
 	RECOGNITION_MOVED, /* no other process of the member is reachable */
 	RECOGNITION_PENDING, /* this node has only just begun to dial */
+	RECOGNITION_UNDECIDED, /* the recognized process may have just died */
 	RECOGNITION_COPY, /* another process is the member */
 };
 
@@ -26,6 +27,7 @@ struct recognition_view {
 	bool is_peer; /* this node dials the member */
 	uint64_t answering; /* the incarnation at the dialed address */
 	uint64_t dialing; /* the incarnation that was recognized as moved */
+	bool is_silent; /* the first of these two that is set */
 	uint64_t tick_count; /* since this node's start */
 };
 
