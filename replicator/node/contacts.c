@@ -684,10 +684,14 @@ contacts_on_roster(
 static void
 seek(struct replicator *replicator, struct contact *contact)
 {
+	/* It may be a copy, whose original returns at the listed address. */
+	bool is_outdated = contact->hello.lost_index != 0 &&
+	    contacts_is_up(replicator, number_of(replicator, contact));
 	const char *address;
 	struct error ignored;
 
-	if (is_dialed(replicator, contact)) {
+	if (is_outdated ? !contact->is_at_heard
+			: is_dialed(replicator, contact)) {
 		contact->silent_ticks = 0;
 		return;
 	}
