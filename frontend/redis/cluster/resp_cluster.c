@@ -189,6 +189,19 @@ static const struct {
     {"slots", NULL, cluster_reply_slots},
 };
 
+/*
+ * A node that starts without a majority may be a copy, and names no other
+ * shard. A client would keep a partial map, but tries its next seed on
+ * LOADING. redis-py 4 gives up on CLUSTERDOWN.
+ */
+static bool
+lacks_map(struct front *front, cluster_reply *reply)
+{
+	return (reply == cluster_reply_slots ||
+		   reply == cluster_reply_shards) &&
+	    front_shard_is_starting(front) && front_shard_map(front)->count > 1;
+}
+
 enum answer
 resp_run_cluster(struct resp_call *call)
 {
@@ -206,6 +219,10 @@ resp_run_cluster(struct resp_call *call)
 		return refuse_change(call);
 	if (served[i].run != NULL)
 		return served[i].run(call);
+	if (lacks_map(resp_of(call)->tcp->front, served[i].reply))
+		return resp_refuse(call,
+		    "LOADING this node has had no leader since its start: "
+		    "ask another shard for the slots");
 	load_topology(resp_of(call), &topology);
 	served[i].reply(&topology, resp_protocol(call), call->out);
 	cluster_topology_deinit(&topology);
