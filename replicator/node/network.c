@@ -123,7 +123,10 @@ network_tell_quorum(struct replicator *replicator)
 
 	if (replicator->is_growing)
 		return;
-	u64_store(body, replicator->quorum_index);
+	/* Without the setting, it only ends the growth of new members. */
+	u64_store(body,
+	    replicator->settings.quorum_size > 0 ? replicator->quorum_index
+						 : 0);
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
 		if (replicator->contacts[i].is_used &&
 		    replicator->contacts[i].id != 0)
@@ -444,8 +447,7 @@ on_tick(void *context)
 	if (replicator->core != NULL)
 		core_set_heartbeat(
 		    replicator->core, replicator->settings.heartbeat_ms);
-	if (replicator->role == REPLICATOR_LEADER &&
-	    replicator->settings.quorum_size > 0)
+	if (replicator->role == REPLICATOR_LEADER)
 		network_tell_quorum(replicator);
 	loop_timer_start(replicator->tick, BOOTSTRAP_TICK_MS);
 }

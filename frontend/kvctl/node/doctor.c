@@ -277,6 +277,8 @@ look_at_node(struct doctor *doctor, const struct kvctl *kvctl, json_t *answer)
 		add(doctor->faults, "the node is %s: see kvctl status",
 		    field_text(answer, "state"));
 	json_array_extend(doctor->faults, json_object_get(answer, "warnings"));
+	if (!field_is(answer, "quorum_warning", ""))
+		add(doctor->notes, "%s", field_text(answer, "quorum_warning"));
 	if (field_number(scrub, "damaged_tables") > 0)
 		add(doctor->faults, "%lld tables are damaged: see kvctl status",
 		    field_number(scrub, "damaged_tables"));

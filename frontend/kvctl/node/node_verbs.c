@@ -171,7 +171,7 @@ look_at_quorum(json_t *answer, const json_t *cluster)
 		    json_sprintf("NOT TAKEN: %s", refusal));
 	cluster_advise_on_quorum_size(cluster, &line);
 	if (buffer_size(&line) > 0)
-		json_array_append_new(json_object_get(answer, "warnings"),
+		json_object_set_new(answer, "quorum_warning",
 		    json_stringn(
 			(const char *)line.data, buffer_size(&line) - 1));
 	buffer_deinit(&line);
@@ -345,6 +345,8 @@ print_status(const json_t *answer, const char *writes_text)
 		printf("CRASH LOOP %s\n", field_text(answer, "crash_loop"));
 	json_array_foreach(json_object_get(answer, "warnings"), i, warning)
 	    printf("WARNING    %s\n", json_string_value(warning));
+	if (!field_is(answer, "quorum_warning", ""))
+		printf("WARNING    %s\n", field_text(answer, "quorum_warning"));
 	print_list(answer, "pending_restart",
 	    "PENDING    a restart of the server applies:");
 	print_access(answer);

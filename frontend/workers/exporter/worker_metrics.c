@@ -91,6 +91,11 @@ sample_append(const struct family *family, unsigned first, unsigned second,
 	value = only != NULL
 	    ? value_of(only, family->metric, first, second)
 	    : worker_metrics_sum(family->node, family->metric, first, second);
+	/* storaged does not know that its replicator refuses writes. */
+	if (family->metric == METRIC_WRITE_STATE &&
+	    value != CONTROL_WRITES_DOWN &&
+	    family->node->cluster.write_refusal[0] != '\0')
+		value = CONTROL_WRITES_READ_ONLY;
 	if (info->kind == METRIC_KIND_GAUGE_SECONDS)
 		exposition_seconds(family->out, info->name, labels, value);
 	else
