@@ -80,6 +80,8 @@ snapshot_roll_back(const struct snapshot *snapshot, struct world *world,
 	copy_volume(&snapshot->folders, &shard->folders);
 	shard->batch_number = snapshot->batch_number;
 	world_start(world, shard);
+	/* R23: the restart breaks the other shard's connection. */
+	move_driver_on_status(shard->other->driver, SLICE_EMPTY);
 }
 
 void
