@@ -74,8 +74,7 @@ check_runtime_owner(
 	    is_other_store(owner, directory))
 		status = error_set(err, STATUS_UNAVAILABLE,
 		    "no node is running in %.80s: its file \"runtime\" leads "
-		    "to "
-		    "the node of %.*s, as in a copy of that directory",
+		    "to the node of %.*s, as in a copy of that directory",
 		    directory, (int)owner.size, (const char *)owner.data);
 	buffer_deinit(&text);
 	return status;

@@ -1,5 +1,9 @@
 #include "frontend/kvctl/migration/edit_support.h"
 
+#include "common/base/mem.h"
+#include "common/base/word.h"
+#include "common/command/key_text.h"
+#include "frontend/kvctl/migration/json_edit.h"
 #include "frontend/kvctl/migration/redis_client.h"
 #include "frontend/kvctl/migration/redis_server.h"
 
@@ -93,17 +97,46 @@ edit_support_probe(
 	if (has_hash)
 		link->report(
 		    "warning: the node refuses the import's script (%s). If "
-		    "JSON "
-		    "documents cannot be read again, only some ambiguous edits "
-		    "will be named",
+		    "JSON documents cannot be read again, only some ambiguous "
+		    "edits will be named",
 		    err->text);
 	else
 		link->report(
 		    "warning: cannot record JSON edits in " IMPORT_EDITS_PREFIX
 		    "* (%s), so they are applied as Redis 8 does. Documents of "
 		    "Redis Stack or Valkey may differ; check a live import "
-		    "with "
-		    "--compare all",
+		    "with --compare all",
 		    err->text);
 	return STATUS_OK;
+}
+
+enum status
+edit_support_check_unrecorded(const struct target_set *targets,
+    const struct slice *words, size_t count, bool is_accepted,
+    struct error *err)
+{
+	size_t edit_count;
+	struct json_edit *edits = json_command_split(words, count, &edit_count);
+	/* Only the script can tell whether it meets a string or a boolean. */
+	bool clears = slice_is_word(words[0], "JSON.CLEAR");
+	enum status status = STATUS_OK;
+
+	for (size_t i = 0; i < edit_count && status == STATUS_OK; i++) {
+		char key[KEY_TEXT_BYTES];
+
+		if (!edits[i].is_ambiguous && !clears)
+			continue;
+		(void)key_text(edits[i].arguments[0], key);
+		if (is_accepted)
+			targets->targets->writer.link.report(
+			    "key %s has an ambiguous JSON edit", key);
+		else
+			status = error_set(err, STATUS_INVALID,
+			    "grant the hash commands on " IMPORT_EDITS_PREFIX
+			    "*, or use --skip JSON: an ambiguous edit of key "
+			    "%s cannot be recorded",
+			    key);
+	}
+	mem_free(edits);
+	return status;
 }

@@ -19,4 +19,12 @@ enum edit_support {
 enum status edit_support_probe(struct target_set *targets,
     enum edit_support *out, struct error *err) MUST_CHECK;
 
+/*
+ * For EDIT_SUPPORT_NONE. Names the keys that a JSON command edits ambiguously:
+ * in warnings if that `is_accepted`, and otherwise in the error INVALID.
+ */
+enum status edit_support_check_unrecorded(const struct target_set *targets,
+    const struct slice *words, size_t count, bool is_accepted,
+    struct error *err) MUST_CHECK;
+
 #endif

@@ -44,7 +44,7 @@ $(call library,frontend/kvctl/migration,\
     target_stream.c\
     value_digest.c\
     write_gate.c,\
-    common/base common/codec common/document common/os common/shard common/tls common/types frontend/protocol frontend/client frontend/redis/protocol frontend/redis/table,-lcrypto)
+    common/base common/codec common/document common/os common/shard common/tls common/types common/command frontend/protocol frontend/client frontend/redis/protocol frontend/redis/table,-lcrypto)
 $(call unit_tests,frontend/kvctl/migration,\
     test_backoff\
     test_change_set\

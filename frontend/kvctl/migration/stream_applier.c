@@ -407,6 +407,14 @@ add_json_edit(struct stream_applier *applier, struct error *err)
 	if (applier->options.reader != NULL)
 		document_reader_probe(applier->options.reader,
 		    (unsigned)node_database(applier), made->words[1]);
+	if (applier->edit_support == EDIT_SUPPORT_NONE &&
+	    edit_support_check_unrecorded(applier->options.targets, made->words,
+		made->count,
+		applier->options.reader == NULL ||
+		    command_names_have(
+			applier->options.skipped, slice_of_string("JSON")),
+		err) != STATUS_OK)
+		return err->code;
 	output = edit_output_of(applier);
 	applier->edit_count +=
 	    slice_is_word(made->words[0], "JSON.MSET") ? made->count / 3 : 1;
