@@ -82,7 +82,8 @@ struct outbound {
 	uint64_t id;
 	uint64_t answering_id; /* of the server that has answered, while UP */
 	/* Of this connection, for recognition.h: */
-	uint64_t answering_incarnation; /* 0: no member has answered */
+	uint64_t answering_incarnation; /* 0: no process has answered */
+	bool is_of_cluster; /* when it answered */
 	bool is_pinged_back;
 	unsigned unrecognized_ticks;
 	enum outbound_state state;
@@ -161,8 +162,9 @@ outbound_lost(struct outbound *outbound, const char *reason, bool is_tls)
 	/* Who has not answered may speak the other way. */
 	outbound->is_clear = transport->may_be_clear &&
 	    outbound->state == OUTBOUND_ASKING && !outbound->is_clear &&
-	    outbound->answering_incarnation == 0;
+	    !outbound->is_of_cluster;
 	outbound->answering_incarnation = 0;
+	outbound->is_of_cluster = false;
 	outbound->is_pinged_back = false;
 	outbound->unrecognized_ticks = 0;
 	outbound_move(outbound, OUTBOUND_WAITING);
@@ -238,8 +240,7 @@ is_answered(const struct outbound *outbound)
 static bool
 awaits_recognition(const struct outbound *outbound)
 {
-	return outbound->state == OUTBOUND_ASKING &&
-	    outbound->answering_incarnation != 0;
+	return outbound->state == OUTBOUND_ASKING && outbound->is_of_cluster;
 }
 
 static void
@@ -308,10 +309,10 @@ on_pong(struct outbound *outbound, const struct envelope *envelope,
 	bool is_usable;
 
 	outbound->answering_id = envelope->sender;
-	outbound->answering_incarnation =
-	    recognition_applies(&transport->self, envelope)
-	    ? envelope->incarnation
-	    : 0;
+	/* Also before the cluster forms, or its first messages are dropped. */
+	outbound->answering_incarnation = envelope->incarnation;
+	outbound->is_of_cluster =
+	    recognition_applies(&transport->self, envelope);
 	is_usable = !awaits_recognition(outbound) || check_recognized(outbound);
 	outbound->has_tls_failed = false;
 	if (outbound->id != 0 && envelope->sender != outbound->id)
