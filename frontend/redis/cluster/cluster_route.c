@@ -60,12 +60,15 @@ cluster_route(struct resp *resp, struct buffer *out)
 	    cluster_map_leader(resp->tcp->cluster);
 	struct front *front = resp->tcp->front;
 	const struct slot_table *table;
+	struct error ignored;
 	int slot;
 
 	if (leader == NULL || !is_for_leader(resp))
 		return false;
 	/* The leader of a copy may announce the name of the original. */
-	if (front_shard_is_starting(front) || !routing_has_joined(front))
+	if (front_shard_is_starting(front) ||
+	    front_refresh(front, &ignored) != STATUS_OK ||
+	    !routing_has_joined(front))
 		return false;
 	slot = resp_slot_of(&resp->call);
 	table = resp_slots_if_spread(resp->call.store);
