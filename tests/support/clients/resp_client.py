@@ -75,7 +75,7 @@ class RespClient:
         if kind == b":":
             return int(text)
         if kind == b"-":
-            return RespError(text.decode())
+            return RespError(text.decode(errors="backslashreplace"))
         if kind in (b"*", b"~", b">"):
             count = int(text)
             return None if count < 0 else [
