@@ -15,7 +15,8 @@
 #include "common/os/path.h"
 
 /* In the runtime directory: the TCP port for the node's own system user. */
-#define CONTROL_OPERATOR_SOCKET "tcp-0.sock"
+#define CONTROL_OPERATOR_WORKER "tcp-0"
+#define CONTROL_OPERATOR_SOCKET CONTROL_OPERATOR_WORKER ".sock"
 
 struct kvctl;
 

@@ -356,6 +356,38 @@ node_client_close(struct node_client *node)
 	mem_free(node);
 }
 
+static bool
+is_worker_starting(const struct kvctl *kvctl, const char *name)
+{
+	bool is_starting = false;
+	struct error ignored;
+	json_t *answer;
+	json_t *worker;
+	size_t i;
+
+	if (control_ask(kvctl, "status", &answer, &ignored) != STATUS_OK)
+		return false;
+	json_array_foreach(json_object_get(answer, "workers"), i, worker)
+	{
+		if (strcmp(field_text(worker, "name"), name) == 0 &&
+		    strcmp(field_text(worker, "state"), "starting") == 0)
+			is_starting = true;
+	}
+	json_decref(answer);
+	return is_starting;
+}
+
+/* Another worker may serve the port before the operator's socket exists. */
+static void
+await_operator_socket(const struct kvctl *kvctl)
+{
+	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
+
+	while (is_worker_starting(kvctl, CONTROL_OPERATOR_WORKER) &&
+	    moment_ms() < end_ms)
+		usleep(PAUSE_MS * 1000);
+}
+
 /*
  * If authentication is required or the connection limit is reached, the node's
  * own system user can still connect, through a socket that workers keep for it.
@@ -379,6 +411,7 @@ become_operator(struct node_client *node)
 	    control_find_runtime(node->kvctl, runtime, &err) != STATUS_OK ||
 	    strcmp(port_of(endpoint), port_of(*own)) != 0)
 		return false;
+	await_operator_socket(node->kvctl);
 	mem_free(*own);
 	*own = mem_new(PATH_BYTES_MAX);
 	path_join(*own, runtime, CONTROL_OPERATOR_SOCKET);
