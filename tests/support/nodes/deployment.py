@@ -193,6 +193,13 @@ class Deployment:
             KVSTORE_TLS_CERTIFICATE=authority.path("localhost", "pem"),
             KVSTORE_TLS_KEY=authority.path("localhost", "key"))
 
+    def use_single_workers(self) -> "Deployment":
+        """Overrides the numbers of workers that the environment asks for."""
+        for shard in self.shards:
+            for node in shard.nodes:
+                node.variables.update(WORKERS)
+        return self
+
     def shard(self, number: int) -> Shard:
         return self.shards[number - 1]
 

@@ -21,7 +21,8 @@ from support.nodes.step_gate import start_behind_gate
 class SharedMoveCase(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
-        deployment = Deployment(cls, 2)
+        # The worker that a test suspends must have all the connections.
+        deployment = Deployment(cls, 2).use_single_workers()
         cls.gate = start_behind_gate(deployment)
         cls.source, cls.target = deployment.shards
         cls.node = cls.source.nodes[0]
