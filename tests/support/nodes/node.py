@@ -22,7 +22,7 @@ import weakref
 from unittest import TestCase
 
 from support.nodes.interruption import on_interruption
-from support.nodes.node_clock import WALL, outlast_clients, write_offset
+from support.nodes.node_clock import outlast_clients, set_wall_offset
 from support.nodes.parent_death import LIBC, die_with_parent
 from support.nodes.random_pause import RandomPause
 from support.nodes.store_status import store_status
@@ -263,7 +263,7 @@ class Node:
         """Makes its wall clock jump; the monotonic one continues. A test that
         runs in real time must first call this before the start."""
         assert os.path.exists(CLOCK), "run make node-programs first"
-        write_offset(self.clock, WALL, ahead_s)
+        set_wall_offset(self.clock, ahead_s)
 
     def environment(self):
         with open(self.config, errors="replace") as config:

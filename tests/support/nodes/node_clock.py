@@ -32,6 +32,13 @@ def write_offset(path: str, position: int, seconds: int) -> None:
     os.close(fd)
 
 
+def set_wall_offset(path: str, seconds: int) -> None:
+    write_offset(path, WALL, seconds)
+    # The clock's library stretches the timeouts for which no test waits.
+    for number in range(len(SILENCES)) if IS_REAL_TIME else ():
+        write_offset(path, WAIT_COUNTS + number * OFFSET.size, 1)
+
+
 def add_to_offset(path: str, position: int, amount: int) -> None:
     with offset_lock, open(path, "rb") as file:
         value, = OFFSET.unpack_from(file.read(), position)
