@@ -170,11 +170,8 @@ static bool
 prepare_head(struct session *session, struct request *request)
 {
 	struct http *http = session->protocol_state;
-	struct error ignored;
 
-	/* An idle worker has not seen the latest change of the slots. */
 	if (http->is_head_routed || !session->front->is_sharded ||
-	    front_refresh(session->front, &ignored) != STATUS_OK ||
 	    !http_route_is_foreign_put(&http->call))
 		return false;
 	prepare(session, request);

@@ -22,6 +22,14 @@ has_joined(const struct front_shard *shard, const struct slot_table *table)
 	return front_shard_serves_keys(shard, table, shard->instance_id);
 }
 
+void
+routing_refresh(struct front *front)
+{
+	struct error ignored;
+
+	(void)!front_refresh(front, &ignored);
+}
+
 bool
 routing_has_joined(struct front *front)
 {

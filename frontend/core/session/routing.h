@@ -62,4 +62,10 @@ void routing_fail_isolated(struct error *err);
 /* Returns false if the store serves no keys until it joins a deployment. */
 bool routing_has_joined(struct front *front);
 
+/*
+ * Loads the current slot table. Call when input arrives: a write needs no other
+ * refresh, and the store does not refuse the writes of a fenced shard.
+ */
+void routing_refresh(struct front *front);
+
 #endif

@@ -7,6 +7,7 @@
 #include "common/net/stream_hold.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/failed_write.h"
+#include "frontend/core/session/routing.h"
 #include "frontend/core/session/session_limits.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
@@ -585,6 +586,8 @@ on_data(struct stream *stream, void *context)
 		return;
 	/* New requests must see the current state, so force a refresh. */
 	front->is_fresh = false;
+	if (UNLIKELY(front->is_sharded))
+		routing_refresh(front);
 	if (UNLIKELY(front->passing >= FRONT_PREPARES_FIRST_BATCH))
 		take_unless_frozen(session);
 	else if (LIKELY(session->delayed_ns == 0) ||

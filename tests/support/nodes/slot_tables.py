@@ -9,6 +9,7 @@ from support.nodes.node import PATIENCE, Node
 
 SLOTS = 0x28
 SERVED, RELEASED = 1, 2
+FENCE_OUTDATED = (1 << 64) - 3
 SHARD_SEQUENCES = 1 << 44
 # First slot, last slot, state and epoch.
 Range = tuple[int, int, int, int]
@@ -36,10 +37,13 @@ def read_ids(node: Node) -> tuple[bytes, bytes] | None:
     return entry.value[1:17], struct.pack("<Q", fields.take("<Q"))
 
 
-def encode_request(node: Node, shard: int, ranges: Sequence[Range]) -> bytes:
+def encode_request(node: Node, shard: int, ranges: Sequence[Range],
+                   fence: int | None = None) -> bytes:
     """Returns the payload of SLOTS. A first table gets ids that no instance
     has, which only a node with shards.enabled minds."""
     deployment, instance = read_ids(node) or (b"d" * 16, b"i" * 8)
+    if fence is not None:
+        instance = struct.pack("<Q", fence)
     table = b"\1" + deployment + varint(shard) + instance + varint(len(ranges))
     for first, last, state, epoch in ranges:
         table += varint(first) + varint(last) + bytes([state]) + varint(epoch)
