@@ -27,6 +27,8 @@ class Framework:
     # The workers look for the jobs of dead workers at startup, and rarely
     # later. They are restarted after this long without progress.
     restart_s: int = None
+    # A killed worker's lock may keep the others from its duties for this long.
+    lock_s: int = 0
     # Its workers note each delivery and acknowledgement of a consumer group.
     notes_acks: bool = False
 
@@ -47,7 +49,9 @@ FRAMEWORKS = {
         ("rq", "worker", "--url", "redis://%(server)s/0", "--with-scheduler",
          # Else the process that it forks for each job imports that module.
          "--config", "jobs", "--quiet", "mail"),
-        1, slowness=10, put_ms=8, may_lose=True),
+        1, slowness=10, put_ms=8, may_lose=True,
+        # Only the holder of a lock enqueues the delayed jobs.
+        restart_s=20, lock_s=61),
     "Celery": Framework(
         (sys.executable, "use_celery.py", "produce"),
         (sys.executable, "-W", "ignore", "-m", "celery", "--quiet", "--app",

@@ -161,7 +161,7 @@ class Run:
             self.start_producer()
         done = 0
         restarted = began
-        while time.monotonic() - last < SILENCE_S:
+        while time.monotonic() - last < SILENCE_S + self.framework.lock_s:
             self.supervise()
             restart_s = self.framework.restart_s
             if restart_s and time.monotonic() - max(last, restarted) > \
