@@ -21,6 +21,12 @@ logs=$build/test-logs
 stalls=$build/tests/support/nodes/stalls.so
 part=${PART:-1/1}
 unset PART # a test may call this script too
+if ! echo "$part" | grep -qx '[1-9][0-9]*/[1-9][0-9]*'; then
+	echo "PART is $part; it must have the form 2/4" >&2
+	exit 64
+fi
+# In a git hook, these would direct a test's git at the user's repository.
+unset GIT_DIR GIT_WORK_TREE GIT_INDEX_FILE
 timeout_s=900
 suites='quick heavy gate full alone'
 export KVSTORE_BUILD="$build"
@@ -84,12 +90,17 @@ isolated() {
 
 # Prints what a test left out: its own NOT RUN lines, and unittest's skips.
 report_skips() { # LOG
-	grep -o 'NOT RUN: .*' "$1" | uniq
+	grep -ao 'NOT RUN: .*' "$1" | uniq
 	sed -n "s/\(.* \)\?skipped ['\"]\(.*\)['\"]$/\2/p" "$1" | sort | uniq -c |
 	    while read -r count reason; do
 		[ "$count" -eq 1 ] && cases=case || cases=cases
 		echo "NOT RUN: $count $cases: $reason"
 	    done
+	# A test may run another one without -v.
+	awk '/skipped ["\047].*["\047]$/ { unexplained-- }
+	    sub(/^OK \(.*skipped=/, "") { unexplained += $0 }
+	    END { exit (unexplained > 0) }' "$1" ||
+	    echo "NOT RUN: unittest skipped a case, and printed no reason"
 }
 
 # Prints the end of a log, without the cases that passed.
@@ -101,8 +112,18 @@ log_of() { # PROGRAM[:CASE]
 	echo "$logs/$(echo "$1" | tr /: _.).log"
 }
 
+# A case that calls exit(0) prevents the later ones from running.
+lacks_summary() { # LOG PROGRAM
+	if grep -Iq 'unittest\.main(' "$2"; then
+		! grep -aq '^Ran [0-9]* test\|NOT RUN: ' "$1"
+	else
+		grep -aq 'CUnit - A unit testing framework' "$1" &&
+		    ! grep -aq '^Run Summary:' "$1"
+	fi
+}
+
 # Succeeds if the test has passed. Adds a cause that it cannot report itself.
-judge() { # EXIT_CODE LOG
+judge() { # EXIT_CODE LOG PROGRAM
 	if [ "$1" -eq 124 ]; then
 		echo "The test timed out after $timeout_s s." >>"$2"
 	elif [ "$1" -gt 128 ] && signal=$(kill -l "$1" 2>/dev/null); then
@@ -110,6 +131,9 @@ judge() { # EXIT_CODE LOG
 	elif [ "$1" -eq 0 ] && grep -aq '^Ran 0 tests' "$2" &&
 	    ! grep -aq 'skipped\|NOT RUN: ' "$2"; then
 		echo "unittest found no test case." >>"$2"
+		return 1
+	elif [ "$1" -eq 0 ] && lacks_summary "$2" "$3"; then
+		echo "The test exited before its summary." >>"$2"
 		return 1
 	elif grep -aq 'Exception in thread ' "$2"; then
 		# unittest ignores it, even if it is a failed assertion.
@@ -145,7 +169,7 @@ run_one() { # PROGRAM[:CASE]
 	$wrapper tests/cpu_time.py "$log.cpu" timeout -k 30 $timeout_s \
 	    env ${preload:+"$preload"} "$program" $verbose \
 	    ${only:+"${only#:}"} >"$log" 2>&1
-	if judge $? "$log"; then
+	if judge $? "$log" "$program"; then
 		result=PASS
 		rm -rf "$TEST_NODE_LOGS"
 	else
