@@ -26,29 +26,55 @@ def git(*words: str) -> str:
     return done.stdout.strip()
 
 
+def has_changes(*patterns: str) -> bool:
+    return bool(git("status", "--porcelain", "--untracked-files", *patterns))
+
+
 def resolve_commit(revision: str) -> str:
-    if not revision and git("status", "--porcelain"):
+    if has_changes("tests/release/*.py", "tests/schedule.py"):
+        sys.exit("The runner has uncommitted changes, and its results would "
+                 "outlast them. Commit them, or use make torture.")
+    if not revision and has_changes():
         sys.exit("The run would not test your uncommitted changes. Commit "
                  "them, or add COMMIT=HEAD.")
     return git("rev-parse", "--verify", (revision or "HEAD") + "^{commit}")
 
 
 def enter_checkout(commit: str) -> None:
-    """Changes the working directory. Earlier builds there are kept."""
+    """Changes the working directory. Earlier builds there are kept. The
+    caller must hold the checkout's lock."""
     origin = os.getcwd()
+    # A killed git leaves these behind.
+    for lock in Path(DIRECTORY, ".git").rglob("*.lock"):
+        lock.unlink()
     # Unlike a clone, these steps can be repeated after a kill.
     git("init", "--quiet", DIRECTORY)
     os.chdir(DIRECTORY)
-    git("fetch", "--quiet", "--update-shallow", origin, commit)
+    # The origin may have been deepened, in order to build old releases.
+    is_shallow = os.path.exists(".git/shallow")
+    git("fetch", "--quiet", "--no-auto-gc",
+        "--unshallow" if is_shallow else "--update-shallow", origin, commit)
+    # make does not notice new flags. Without its index, git rewrites all files.
+    if git("diff", "--cached", "--name-only", commit, "--", "Makefile", "*.mk"):
+        Path(".git/index").unlink(missing_ok=True)
     git("checkout", "--quiet", "--force", "-B", "checked", commit)
     git("clean", "--quiet", "--force", "-d")
+
+
+def require_unchanged(commit: str) -> None:
+    """Ends the run if its results would no longer apply to the commit."""
+    if not os.path.exists(".git"):
+        sys.exit("%s was removed during the run." % DIRECTORY)
+    if changed := git("diff", "--name-only", commit, "--"):
+        sys.exit("These files in %s changed during the run. The next run "
+                 "restores them.\n%s" % (DIRECTORY, changed))
 
 
 @functools.cache
 def list_files() -> list[list[str]]:
     """Returns the mode and hash, and the path, of each committed file."""
-    return [line.split("\t") for line in
-            git("ls-tree", "-r", "HEAD").splitlines()]
+    return [line.split("\t", 1) for line in
+            git("ls-tree", "-rz", "HEAD").split("\0") if line]
 
 
 @functools.cache
@@ -58,12 +84,26 @@ def list_shared_pages() -> set[str]:
             for page in re.findall(r'(docs/[\w/-]+\.md)"', path.read_text())}
 
 
+def read_scripts(row: Row) -> str:
+    """The command, and the test scripts that it names, directly or not."""
+    text = row.command
+    unread = {match[1] for _, path in list_files()
+              if (match := ONE_TEST.fullmatch(path)) and not match[2]}
+    while named := unread & set(
+            re.findall(r"\b(?:tests/)?(\w[\w/]*/test_\w+)", text)):
+        unread -= named
+        text += "".join(Path("tests", name).read_text() for name in named)
+    return text
+
+
 def hash_inputs(row: Row) -> str:
     """A pass is valid for as long as this hash stays the same."""
+    for pattern in row.inputs:
+        if not fnmatch.filter((path for _, path in list_files()), pattern):
+            sys.exit("%s: no file matches %s" % (TABLE, pattern))
     tests = row.named_tests()
     reads_all = row.group == "packages" or RUNS_SUITE.search(row.command)
-    scripts = row.command + "".join(
-        path.read_text() for path in map(Path, tests) if path.exists())
+    scripts = read_scripts(row)
     reads_manual = READS_MANUAL.search(scripts) is not None
 
     def is_input(path: str) -> bool:

@@ -26,6 +26,8 @@ MACHINE_VARIABLES = re.compile(
     r"(XDG|CCACHE|DEBIAN|MAMBA|CONDA|NPM_CONFIG|SSL)_.*|.*_CA_.*|.*_PROXY",
     re.IGNORECASE)
 MAKE_VARIABLES = re.compile(r"MAKE.*|MFLAGS|MODE|ONLY|MINUTES")
+# In a git hook, these direct every git command at the user's repository.
+HOOK_VARIABLES = "GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"
 
 
 def parse_options() -> argparse.Namespace:
@@ -70,6 +72,8 @@ def report_states(rows: list[Row], runner: Runner, sources: str) -> bool:
         names = [name for name in states if states[name] is state]
         if names and state is not State.PASSED:
             print(state.value + ":", *names)
+    if retried := [row.name for row in rows if records.needed_retry(row)]:
+        print("passed after a failure on the same sources:", *retried)
     passed = list(states.values()).count(State.PASSED)
     print("%d of %d rows have passed on %s." % (passed, len(rows), sources))
     return passed == len(rows)
@@ -85,7 +89,7 @@ def run_release(options: argparse.Namespace) -> bool:
     # With the last, ccache serves the objects of other clones.
     environment.update(TEST_SEED="1", SEED="1", CCACHE_NOHASHDIR="1")
     records = Records(CACHE, {row.name: hash_inputs(row) for row in rows})
-    runner = Runner(records, environment, is_torture=False, lock=lock,
+    runner = Runner(records, environment, commit=commit, lock=lock,
                     deadline=time.monotonic() + 60 * options.minutes)
     runner.run_rows(rows)
     return report_states(rows, runner, "commit " + commit[:12])
@@ -104,7 +108,7 @@ def run_torture(options: argparse.Namespace) -> bool:
     print("TEST_SEED=" + seed)
     with tempfile.TemporaryDirectory(prefix="kvstore-checks-") as directory:
         records = Records(Path(directory), {row.name: "tree" for row in rows})
-        runner = Runner(records, environment, is_torture=True, lock=lock,
+        runner = Runner(records, environment, commit=None, lock=lock,
                         deadline=time.monotonic() + 60 * options.minutes)
         runner.run_rows(rows)
         return report_states(rows, runner, "the working tree")
@@ -122,6 +126,8 @@ def main() -> int:
     options = parse_options()
     sys.stdout.reconfigure(line_buffering=True)
     os.chdir(ROOT)
+    for name in HOOK_VARIABLES:
+        os.environ.pop(name, None)
     action = {"release": run_release, "torture": run_torture,
               "times": record_times}[options.action]
     try:

@@ -1,8 +1,12 @@
 """The results of rows. Each row has a file, with a line for each run."""
 
+import contextlib
 import enum
 import os
 import re
+import sys
+import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
@@ -28,6 +32,17 @@ class Result(NamedTuple):
     seconds: int
 
 
+@contextlib.contextmanager
+def writing_in(directory: Path) -> Iterator[None]:
+    """Creates the directory, and ends the run if a write fails."""
+    try:
+        directory.mkdir(parents=True, exist_ok=True)
+        yield
+    except OSError as error:
+        sys.exit("Cannot record results in %s: %s" % (directory,
+                                                      error.strerror))
+
+
 class Records:
     """`keys` maps the name of each row to the hash of its current inputs."""
 
@@ -35,16 +50,20 @@ class Records:
         self.directory = directory
         self.keys = keys
 
+    def require_writable(self) -> None:
+        with (writing_in(self.directory),
+              tempfile.TemporaryFile(dir=self.directory) as file):
+            file.write(b"\n")
+
     def add(self, row: Row, passed: bool, seconds: float) -> None:
         path = self.directory / row.name
-        path.parent.mkdir(parents=True, exist_ok=True)
-        with path.open("a") as file:
+        with writing_in(path.parent), path.open("a") as file:
             file.write("%s %s %.0f s\n" % ("PASS" if passed else "FAIL",
                                            self.keys[row.name], seconds))
 
     def results(self, row: Row) -> list[Result]:
         path = self.directory / row.name
-        text = path.read_text() if path.exists() else ""
+        text = path.read_text(errors="replace") if path.exists() else ""
         return [Result(verdict == "PASS", key, int(seconds))
                 for verdict, key, seconds in LINE.findall(text)]
 
@@ -57,6 +76,11 @@ class Records:
         if not (current or results)[-1].passed:
             return State.FAILED
         return State.PASSED if current else State.OUTDATED
+
+    def needed_retry(self, row: Row) -> bool:
+        return self.state(row) is State.PASSED and any(
+            result.key == self.keys[row.name] and not result.passed
+            for result in self.results(row))
 
     def measured_seconds(self, row: Row) -> int | None:
         """The duration of the last pass, on any sources."""

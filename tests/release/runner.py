@@ -6,6 +6,7 @@ import re
 import shutil
 import time
 
+from release.checkout import require_unchanged
 from release.job import LOGS, Job
 from release.records import Records, State
 from release.table import SECONDS_MAX, Row
@@ -50,7 +51,7 @@ def print_failure(name: str, reason: str, job: Job) -> None:
 class Runner:
     records: Records
     environment: dict[str, str]
-    is_torture: bool
+    commit: str | None  # None for make torture, which tests the working tree
     deadline: float
     lock: int
     made: dict[Target, bool] = dataclasses.field(default_factory=dict)
@@ -65,9 +66,14 @@ class Runner:
     def was_cut_short(self, job: Job) -> bool:
         return job.has_timed_out() and self.remaining_s() <= 0
 
+    def check_sources(self) -> None:
+        if self.commit:
+            require_unchanged(self.commit)
+
     def make_once(self, target: Target) -> None:
         """Leaves the target out of `made` if the run's time ends first."""
         def finish(job: Job) -> None:
+            self.check_sources()
             self.make_seconds += job.seconds
             if self.was_cut_short(job):
                 return
@@ -95,12 +101,12 @@ class Runner:
         return True
 
     def start_row(self, row: Row) -> Job | None:
-        limit_s = min(TORTURE_LIMIT_S if self.is_torture else ROW_LIMIT_S,
+        limit_s = min(ROW_LIMIT_S if self.commit else TORTURE_LIMIT_S,
                       self.remaining_s())
         if not self.has_time_for(row):
             return None
-        command = (row.torture_command(self.environment) if self.is_torture
-                   else row.release_command())
+        command = (row.release_command() if self.commit
+                   else row.torture_command(self.environment))
         if runs_unittest(row):
             command += " -v"  # prints the reason for each skip
         build = "build/" + build_mode(row)
@@ -113,6 +119,7 @@ class Runner:
                    on_exit=lambda job: self.finish_row(row, job))
 
     def finish_row(self, row: Row, job: Job) -> None:
+        self.check_sources()
         if self.was_cut_short(job):
             print("STOPPED %s: the run's time is over" % row.name)
             return
@@ -138,6 +145,8 @@ class Runner:
         phases = [[row for row in rows if self.has_time_for(row) and
                    self.records.state(row) is state]
                   for state in State if state is not State.PASSED]
+        if any(phases):
+            self.records.require_writable()
         for row in sum(phases, []):
             for mode, name in list_targets(row):
                 if name.startswith("deps-"):

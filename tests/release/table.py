@@ -10,7 +10,7 @@ PATH = Path("tests/release/checks")
 SECONDS_MAX = 1200
 ROW = re.compile(r"([\w-]+/[\w.-]+) +(\w+) +(release|optimized|asan|tsan|-) +"
                  r"~?(\d+) +(shared|alone|online) +(\S+) +(.+)")
-ATTRIBUTE = re.compile(r"(expect|inputs) +(\S+) +(.+)")
+ATTRIBUTE = re.compile(r"(expect|inputs) +(\S+) +(\S.*)")
 SIZES = re.compile(r"\{([^{|}]*)\|([^{|}]*)\}")
 ASSIGNMENT = re.compile(r'(?<!\S)([A-Z]\w*)=("[^"]*"|\S*)')
 
@@ -55,8 +55,10 @@ def select_rows(rows: list[Row], selectors: list[str]) -> list[Row]:
 
 def read_rows() -> list[Row]:
     rows: list[Row] = []
-    text = re.sub(r"(?m)^#.*", "", PATH.read_text())
+    text = re.sub(r"(?m)^#.*", "", PATH.read_text("utf-8-sig"))
     for line in filter(None, re.sub(r"\n +", " ", text).splitlines()):
+        if match := re.search(" " + ROW.pattern, line):
+            sys.exit("%s: the row %s is indented" % (PATH, match[1]))
         if match := ATTRIBUTE.fullmatch(line):
             for row in select_rows(rows, match[2].split(",")):
                 if match[1] == "expect":

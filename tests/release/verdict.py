@@ -1,12 +1,14 @@
 """Decides from a row's exit code and output whether it has passed."""
 
 import re
+from pathlib import Path
 
 from release.table import Row
 
 COUNT = r"\bcount: (\d+) "
 UNITTEST_RAN = r"^Ran (\d+) tests? in "
 UNITTEST_SKIPPED = r"^OK \(.*skipped=(\d+)"
+CUNIT_BANNER = "CUnit - A unit testing framework"
 CUNIT_RAN = r"^ +tests +\d+ +(\d+) "
 SUITE_PASSED = r"^(\d+) (?:targets )?passed, 0 failed$"
 
@@ -32,6 +34,15 @@ def has_run_a_test(row: Row, output: str) -> bool:
                 for pattern in (COUNT, CUNIT_RAN, SUITE_PASSED)))
 
 
+def lacks_summary(row: Row, output: str) -> bool:
+    """A case that calls exit(0) prevents the later ones from running."""
+    if "run.sh" not in row.command and any(
+            path.exists() and "unittest.main(" in path.read_text()
+            for path in map(Path, row.named_tests())):
+        return not re.search(UNITTEST_RAN, output, re.M)
+    return CUNIT_BANNER in output and not re.search(CUNIT_RAN, output, re.M)
+
+
 def find_failure(row: Row, code: int, output: str) -> str | None:
     if code != 0:
         return "exit code %d" % code
@@ -42,4 +53,6 @@ def find_failure(row: Row, code: int, output: str) -> str | None:
                   if not any(text in reason for text in row.expected_skips)]
     if unexpected:
         return "unexpected NOT RUN: " + "; ".join(unexpected)
+    if lacks_summary(row, output):
+        return "it exited before its summary"
     return None if has_run_a_test(row, output) else "it ran no test"
