@@ -9,6 +9,7 @@ It kills the processes that outlive the command, and counts them too.
 
 It forwards the signals that end a run, because timeout(1) moves a test out of
 the terminal's process group. Each becomes SIGINT, after which a test cleans up.
+The exit code is then not 0.
 """
 
 import ctypes
@@ -41,9 +42,16 @@ def main() -> int:
     command = os.posix_spawnp(sys.argv[2], sys.argv[2:], os.environ,
                               setsigmask=mask,
                               setsigdef=(signal.SIGPIPE, signal.SIGXFSZ))
+    interrupted_code = 0
+
+    def forward(number: int, _: object) -> None:
+        nonlocal interrupted_code
+        interrupted_code = 128 + number
+        os.kill(command, signal.SIGINT)
+
     for number in FORWARDED:
         if signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
-            signal.signal(number, lambda *_: os.kill(command, signal.SIGINT))
+            signal.signal(number, forward)
     signal.pthread_sigmask(signal.SIG_SETMASK, mask)
     pid, status = os.wait()
     while pid != command:
@@ -53,7 +61,7 @@ def main() -> int:
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     with open(sys.argv[1], "w") as file:
         print("%.1f" % (usage.ru_utime + usage.ru_stime), file=file)
-    code = os.waitstatus_to_exitcode(status)
+    code = os.waitstatus_to_exitcode(status) or interrupted_code
     return code if code >= 0 else 128 - code
 
 

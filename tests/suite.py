@@ -2,9 +2,11 @@
 """Maintains the times in tests/suite.txt:
 
     suite.py record BUILD   writes those of the last run's passed tests
-    suite.py check          prints a finding if the gate exceeds its CPU budget
+    suite.py check          prints a finding if the gate exceeds its CPU budget,
+                            or a test is listed twice
 """
 
+import collections
 import dataclasses
 import re
 import sys
@@ -96,6 +98,14 @@ def record_times(build: str) -> None:
              sum(entry.cpu == "-" for entry in listed.values())))
 
 
+def check_unique() -> None:
+    counts = collections.Counter(
+        (entry.test, entry.case) for entry in read_entries())
+    for (test, _), count in counts.items():
+        if count > 1:
+            sys.exit("%s:1: %s is listed twice" % (PATH, test))
+
+
 def check_budget() -> None:
     needed = gate_cpu_seconds()
     if needed > GATE_BUDGET_S:
@@ -108,6 +118,7 @@ if __name__ == "__main__":
         case ["record", directory]:
             record_times(directory)
         case ["check"]:
+            check_unique()
             check_budget()
         case _:
             sys.exit(__doc__)

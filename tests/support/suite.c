@@ -51,6 +51,10 @@ suite_run(const char *name, const struct suite_case *cases, size_t count,
 	failures =
 	    CU_get_number_of_failures() + CU_get_number_of_tests_failed();
 	CU_cleanup_registry();
+	if (ran + 1 < (unsigned)argc) {
+		printf("%s: an argument names no case\n", name);
+		return EXIT_FAILURE;
+	}
 	return failures == 0 && ran > 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
