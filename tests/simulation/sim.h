@@ -195,6 +195,7 @@ struct sim {
 	uint64_t forgotten_index; /* up to there that server once had the log */
 
 	uint64_t led_ms; /* when somebody led last */
+	uint64_t lossy_ms; /* when many messages were last being lost */
 	/* By the bits of a set: since when all in it reach each other. */
 	uint64_t together_ms[2 << SIM_SERVERS_MAX];
 

@@ -4,23 +4,14 @@ tests/support/clients/library_client.py."""
 import json
 import os
 import sys
-import threading
-from concurrent.futures import ThreadPoolExecutor
 
 from redis.cluster import RedisCluster
 
 host, port = os.environ["SEED"].split(":")
-# A pipeline looks up the node of each command in turn. If another thread
-# changed the client's map meanwhile, the pipeline would be split, out of order.
-thread = threading.local()
-
-
-def connect() -> None:
-    thread.cluster = RedisCluster(host, int(port), decode_responses=True)
+cluster = RedisCluster(host, int(port), decode_responses=True)
 
 
 def run(mode: str, commands: list[list]) -> list | str:
-    cluster = thread.cluster
     try:
         if mode == "plain":
             return [cluster.execute_command(*command) for command in commands]
@@ -32,7 +23,7 @@ def run(mode: str, commands: list[list]) -> list | str:
         return repr(error)
 
 
-with ThreadPoolExecutor(6, initializer=connect) as pool:
-    for line in sys.stdin:
-        print(json.dumps(list(pool.map(run, *zip(*json.loads(line))))),
-              flush=True)
+# A pipeline looks up the node of each command in turn. If another thread
+# changed the client's map meanwhile, the pipeline would be split, out of order.
+for line in sys.stdin:
+    print(json.dumps([run(*job) for job in json.loads(line)]), flush=True)
