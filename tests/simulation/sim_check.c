@@ -388,7 +388,7 @@ sim_check_leadership(struct sim *sim)
 
 	if (sim->loss > 0.05 && sim->has_faults)
 		sim->lossy_ms = sim->now_ms;
-	/* An election that began on a lossy network gets its usual time after it. */
+	/* An election that began on a lossy network may end after it. */
 	if (sim->lossy_ms != 0 && sim->now_ms <= sim->lossy_ms + LEADERLESS_MS)
 		patience_ms *= 4;
 	if (sim_leader(sim) != NULL)
