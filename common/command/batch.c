@@ -10,9 +10,6 @@
 /* Memory that a builder keeps between batches. */
 #define BUILDER_KEEP_BYTES_MAX (4u << 20)
 
-/* More than a result takes, its group's head too, without an old value. */
-#define RESULT_BYTES_MAX 48u
-
 /* What a command takes beside its key and value: 5 bytes, and 5 numbers. */
 #define COMMAND_MORE_BYTES_MAX (5 + 5 * VARINT_BYTES_MAX)
 
@@ -509,7 +506,7 @@ append_command(struct batch_builder *builder, const struct command *command)
 		end->range_count == BATCH_RANGES_MAX))
 		return false;
 	buffer_commit(&builder->buffer, size);
-	builder->recent[end->command_count % BATCH_RECENT_MAX] = end->size;
+	builder->last_offset = end->size;
 	end->size += size;
 	count_added(end, command);
 	return true;
@@ -542,9 +539,8 @@ batch_builder_add_valid(
 void
 batch_builder_end_group(struct batch_builder *builder)
 {
-	size_t last = (builder->end.command_count - 1) % BATCH_RECENT_MAX;
-	uint8_t *head = builder->buffer.data + builder->buffer.start +
-	    builder->recent[last];
+	uint8_t *head =
+	    builder->buffer.data + builder->buffer.start + builder->last_offset;
 
 	CHECK(builder->end.command_count > builder->group.command_count);
 	*head |= COMMAND_HEAD_GROUP_END;
@@ -559,7 +555,6 @@ cut(struct batch_builder *builder, const struct batch_mark *mark)
 	builder->end = *mark;
 	builder->group = builder->end;
 	builder->buffer.end = builder->buffer.start + builder->end.size;
-	builder->recent_from = builder->end.command_count;
 }
 
 void
@@ -608,47 +603,6 @@ batch_builder_join(struct batch_builder *builder, const struct batch_mark *mark)
 	return true;
 }
 
-/* Whether the recent command is a whole group, outside a transaction. */
-static bool
-is_alone(const struct batch_builder *builder, uint32_t number)
-{
-	const uint8_t *bytes = builder->buffer.data + builder->buffer.start;
-	size_t before = builder->recent[(number - 1) % BATCH_RECENT_MAX];
-	size_t here = builder->recent[number % BATCH_RECENT_MAX];
-	const uint8_t mask = COMMAND_HEAD_GROUP_END | COMMAND_HEAD_JOINS;
-
-	return (bytes[here] & mask) == COMMAND_HEAD_GROUP_END &&
-	    (number == 0 || (bytes[before] & mask) == COMMAND_HEAD_GROUP_END);
-}
-
-bool
-batch_builder_find(const struct batch_builder *builder, unsigned database,
-    struct slice key, struct command *out)
-{
-	struct slice bytes = buffer_slice(&builder->buffer);
-	uint32_t number = builder->end.command_count;
-	uint32_t first = builder->recent_from;
-
-	if (number - first >= BATCH_RECENT_MAX)
-		first = number - BATCH_RECENT_MAX;
-	/* Before the first of them its group may have begun. */
-	for (first += first > 0; number-- > first;) {
-		bool group_end;
-
-		(void)take_command(
-		    bytes.data + builder->recent[number % BATCH_RECENT_MAX],
-		    bytes.data + bytes.size, out, &group_end);
-		if (out->op == COMMAND_DELETE_RANGE)
-			return false;
-		if (out->database == database && slice_equal(out->key, key))
-			return out->flags == 0 &&
-			    (out->op == COMMAND_PUT ||
-				out->op == COMMAND_DELETE) &&
-			    is_alone(builder, number);
-	}
-	return false;
-}
-
 struct batch_cursor
 batch_builder_since(
     const struct batch_builder *builder, const struct batch_mark *mark)
@@ -660,15 +614,6 @@ batch_builder_since(
 		return (struct batch_cursor){0};
 	return (struct batch_cursor){
 	    bytes.data + start, bytes.data + builder->group.size};
-}
-
-bool
-batch_builder_is_answerable(const struct batch_builder *builder)
-{
-	return (size_t)builder->end.copy_count *
-		(VALUE_BYTES_MAX + RESULT_BYTES_MAX) +
-	    (size_t)builder->end.command_count * RESULT_BYTES_MAX <=
-	    REPLY_BYTES_MAX - RESULT_BYTES_MAX;
 }
 
 void
@@ -698,7 +643,6 @@ batch_builder_add_groups(struct batch_builder *builder,
 	builder->end.size = buffer_size(&builder->buffer);
 	builder->end.group_count += end - first;
 	builder->group = builder->end;
-	builder->recent_from = builder->end.command_count;
 }
 
 /* Returns its bytes. */

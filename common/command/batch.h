@@ -101,9 +101,6 @@ uint32_t batch_cursor_group_size(struct batch_cursor cursor);
  */
 uint32_t batch_cursor_transaction_size(struct batch_cursor cursor);
 
-/* So many of the last commands can be looked at: a power of two. */
-#define BATCH_RECENT_MAX 16u
-
 /* A place between two groups of a builder, and what is before it. */
 struct batch_mark {
 	size_t size; /* of the buffer */
@@ -122,9 +119,7 @@ struct batch_builder {
 	struct batch_mark end; /* with the open group */
 	struct batch_mark group; /* where that begins */
 	uint32_t flags; /* that each command gets beside its own */
-	/* Where the last commands stand, of those from that number on. */
-	size_t recent[BATCH_RECENT_MAX];
-	uint32_t recent_from;
+	size_t last_offset; /* of the command that was added last */
 };
 
 void batch_builder_deinit(struct batch_builder *builder);
@@ -165,20 +160,6 @@ bool batch_builder_join(
 /* The commands behind the mark, up to the last group that was ended. */
 struct batch_cursor batch_builder_since(
     const struct batch_builder *builder, const struct batch_mark *mark);
-
-/*
- * What the key has behind the last group, if one of the last few commands says
- * so, whatever the store holds: *out is a plain PUT or DELETE, which borrows
- * from the builder until that is changed.
- */
-bool batch_builder_find(const struct batch_builder *builder, unsigned database,
-    struct slice key, struct command *out);
-
-/*
- * Whether all groups have room in one reply, and their copies in the batch, if
- * no command returns or rewrites more than one value of the largest size.
- */
-bool batch_builder_is_answerable(const struct batch_builder *builder);
 
 /* As batch_builder_add(), but does not validate the command a second time. */
 bool batch_builder_add_valid(

@@ -52,6 +52,7 @@ struct stream {
 	bool is_paused; /* by the owner */
 	bool is_unwatched; /* since bytes came in a pause; until it ends */
 	bool ends_with_peer; /* until then */
+	bool receives_in_pause;
 	bool is_blocked; /* by its waiting output */
 	bool is_write_awaited; /* the kernel took less than all */
 	bool has_ended; /* the peer sends no more */

@@ -316,7 +316,9 @@ on_ready(void *context, unsigned ready)
 	 * A pause leaves the watch alone, since most are over before more
 	 * bytes come; when they do come, it is time to stop watching.
 	 */
-	if (stream->is_paused) {
+	if (stream->is_paused && stream->receives_in_pause) {
+		stream->receives_in_pause = false;
+	} else if (stream->is_paused) {
 		if (stream->ends_with_peer && stream_peer_has_ended(stream)) {
 			stream_end(stream, STREAM_END_PEER);
 			return;
@@ -604,6 +606,7 @@ stream_resume(struct stream *stream)
 	if (!stream->is_paused)
 		return;
 	stream->is_paused = false;
+	stream->receives_in_pause = false;
 	stream->is_unwatched = false;
 	stream->ends_with_peer = false;
 	if (stream->state != STREAM_OPEN)
@@ -612,6 +615,13 @@ stream_resume(struct stream *stream)
 	stream->wants_turn = true;
 	net_queue(stream->net, stream);
 	interest_update(stream);
+}
+
+void
+stream_receive_in_pause(struct stream *stream)
+{
+	stream->receives_in_pause = stream->spooled_input == NULL &&
+	    stream_input(stream).size < NET_READ_BYTES;
 }
 
 void

@@ -267,6 +267,12 @@ void stream_pause(struct stream *stream);
 void stream_resume(struct stream *stream);
 
 /*
+ * Call after stream_pause(). Unless much input is waiting, the next bytes are
+ * received during the pause, and cause one on_data.
+ */
+void stream_receive_in_pause(struct stream *stream);
+
+/*
  * Call after stream_resume(). The streams get their on_data in the order of
  * these calls, and before the others whose turn is due.
  */

@@ -6,6 +6,7 @@
 #include "frontend/binary/frame_backup.h"
 #include "frontend/binary/frame_call.h"
 #include "frontend/binary/frame_pending.h"
+#include "frontend/binary/frame_queued_reads.h"
 #include "frontend/binary/frame_route.h"
 #include "frontend/binary/frame_shard.h"
 #include "frontend/binary/frame_snapshot.h"
@@ -33,6 +34,7 @@ struct frames {
 	struct frame_request request; /* at hand */
 	struct tcp_task task; /* of it, if it takes several runs */
 	struct entity_tags tags;
+	struct type_filter types; /* of the last trial */
 	uint32_t ahead;
 	struct frame_watch *watch; /* NULL: he follows nothing */
 	struct frame_backup *backup; /* NULL: no such request is pending */
@@ -178,6 +180,7 @@ check_access(struct session *session, struct frame_call *call)
 	enum answer answer = frame_access_check(&session->identity, call);
 	struct frames *frames = session->protocol_state;
 
+	frames->types = call->types;
 	if (answer == ANSWER_DONE &&
 	    call->request->opcode == FRAME_OPCODE_BACKUP)
 		return frame_backup_answer(session, call, &frames->backup);
@@ -491,7 +494,7 @@ frame_progress(const struct session *session)
 	};
 }
 
-/* Not passed, of struct frames: tcp request task tags ahead backup */
+/* Not passed, of struct frames: tcp request task tags types ahead backup */
 static void
 frame_code(struct session *session, struct state_coder *coder)
 {
@@ -499,6 +502,47 @@ frame_code(struct session *session, struct state_coder *coder)
 
 	frame_watch_code(session, &frames->watch, coder);
 }
+
+static bool
+frame_is_eligible(const struct session *session)
+{
+	const struct frames *frames = session->protocol_state;
+
+	return frame_queued_is_eligible(&frames->request);
+}
+
+static bool
+frame_try_out(struct session *session, struct request *request)
+{
+	struct frames *frames = session->protocol_state;
+
+	frames->types = (struct type_filter){0};
+	if (frame_answer(session, request) == ANSWER_REPLIED)
+		return !request->is_error &&
+		    reply_status(request) != FRAME_STATUS_MOVED;
+	tcp_task_deinit(&frames->task);
+	return false;
+}
+
+static void
+frame_encode_read(
+    struct session *session, struct request *request, struct buffer *out)
+{
+	const struct frames *frames = session->protocol_state;
+	const struct frame_queued_header header = {
+	    frames->tcp->frame_limits, frames->types};
+
+	buffer_append(out, &header, sizeof(header));
+	buffer_append(out, request->input.data, request->size);
+}
+
+static const struct queued_read_protocol queued_reads = {
+    .is_eligible = frame_is_eligible,
+    .find_write = frame_queued_find_write,
+    .try_out = frame_try_out,
+    .encode = frame_encode_read,
+    .run = frame_queued_run,
+};
 
 const struct session_protocol binary_protocol = {
     .metric = METRIC_PROTOCOL_BINARY,
@@ -509,6 +553,7 @@ const struct session_protocol binary_protocol = {
     .answer = frame_answer,
     .fail = frame_fail,
     .reply = frame_reply,
+    .queued_reads = &queued_reads,
     .refuse = frame_refuse,
     .ask_ahead = frame_ask_ahead,
     .describe = frame_describe,

@@ -41,6 +41,7 @@
 #include "frontend/core/session/reply_source.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/session_stop.h"
+#include "frontend/core/session/queued_reads.h"
 #include "frontend/core/session/trace.h"
 #include "frontend/core/watch/watch.h"
 #include "frontend/core/store/snapshots.h"
@@ -94,6 +95,7 @@ reader_open(struct front *front)
 	front->cold = cold_reads_create(front->loop, front->reader);
 	front_start_pin_timer(front);
 	front->snapshots = snapshots_create(front->reader);
+	front->queued_reads = queued_reads_create(front);
 	front->write_status = write_status_create(
 	    options.runtime_directory, options.goes_by_store_clock);
 }
@@ -576,6 +578,7 @@ on_close(void *context)
 	front_memory_close(front);
 	write_status_close(front->write_status);
 	front_shard_close(front);
+	queued_reads_close(front->queued_reads);
 	snapshots_close(front->snapshots);
 	cold_reads_close(front->cold);
 	damage_reporter_close(front->damage);

@@ -21,7 +21,8 @@ $(call library,frontend/core,\
     session/refusals.c session/reply_source.c session/reservations.c \
     session/session.c session/session_handover.c session/session_settling.c \
     session/session_accept.c session/session_limits.c session/session_memory.c \
-    session/session_reads.c session/session_requests.c \
+    session/queued_reads.c session/session_reads.c \
+    session/session_requests.c session/session_results.c \
     session/session_stop.c session/trace.c \
     session/drain_credit.c session/job_print.c session/pop_ledger.c \
     session/session_shortage.c session/write_quota.c \

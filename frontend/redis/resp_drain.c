@@ -62,6 +62,6 @@ resp_drain_reply(const struct resp *resp, const struct resp_pending *pending,
 	size = buffer_size(out) - mark;
 	if (size > strlen(EMPTY_REPLY) && out->data[out->start + mark] != '-')
 		write_quota_note_pop(resp->tcp->front->write_quota,
-		    resp->client.database,
+		    pending->database,
 		    slice_of(out->data + out->start + mark, size));
 }

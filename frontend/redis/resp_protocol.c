@@ -27,6 +27,7 @@
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_handover.h"
 #include "frontend/redis/resp_pipeline.h"
+#include "frontend/redis/resp_queued_reads.h"
 #include "frontend/redis/resp_read_ahead.h"
 #include "frontend/redis/resp_route.h"
 #include "frontend/redis/resp_stop.h"
@@ -217,7 +218,9 @@ find(struct resp *resp, struct request *request)
 		request->class = REQUEST_WRITE;
 	request->is_certain = UNLIKELY(transaction != NULL)
 	    ? resp->is_in_multi && call->command->kind != KIND_EXEC
-	    : answer == ANSWER_AGAIN && call->command->kind == KIND_MULTI;
+	    : answer == ANSWER_AGAIN &&
+		(call->command->kind == KIND_MULTI ||
+		    call->command->kind == KIND_SELECT);
 	request->operation =
 	    UNLIKELY(call->command == NULL) || request->class == REQUEST_LOCAL
 	    ? METRIC_OPERATION_OTHER
@@ -327,10 +330,10 @@ has_run(const struct session *session, const struct request *request,
 	if (answer == ANSWER_DENIED)
 		return identity_is_current(&session->identity) &&
 		    (call->command->flags & CMD_LOGS_IN) != 0;
-	/* A read may be answered from the writes in front of it. */
+	/* The trial of a queued read stands for its later run. */
 	return answer < ANSWER_DENIED &&
 	    (session->writes.count == 0 || request->is_certain ||
-		call->command->class == REQUEST_READ);
+		session->is_in_trial);
 }
 
 /* As run_checked(); one whose keys have several tags counts. */
@@ -417,6 +420,7 @@ resp_answer(struct session *session, struct request *request)
 		resp_pipeline_limit(resp, request, answer);
 		end_command(resp);
 		pending.is_muted = resp_session_mutes(&resp->client);
+		pending.database = resp->client.database;
 		pending.row = (uint16_t)(stat - server->stats.rows);
 		memcpy(request->write.note, &pending, sizeof(pending));
 		if (UNLIKELY(pending.form == PENDING_OLD))
@@ -442,6 +446,27 @@ resp_answer(struct session *session, struct request *request)
 	if (UNLIKELY(resp->client.muting != RESP_SPEAKS))
 		request->on_taken = on_taken;
 	return answer;
+}
+
+static bool
+resp_try_out(struct session *session, struct request *request)
+{
+	struct resp *resp = session->protocol_state;
+	struct resp_call *call = &resp->call;
+	enum answer answer;
+
+	call->out = request->out;
+	call->batch = NULL;
+	call->cold = 0;
+	call->moves = false;
+	call->may_move = call->is_published = true;
+	answer = run_watched(resp, session, request);
+	call->is_published = false;
+	resp->tcp->reader.failure = STATUS_OK;
+	if (tcp_task_has_begun(&resp->task))
+		tcp_task_deinit(&resp->task);
+	return answer <= ANSWER_DONE &&
+	    buffer_slice(request->out).data[0] != '-';
 }
 
 static void
@@ -495,8 +520,8 @@ note_result(const struct session *session, const struct pending_write *write,
 		(void)resp_count_error(server, stat, ROW_FAILED, out, mark);
 	} else if (UNLIKELY(pending->form == PENDING_OLD)) {
 		/* The old value, or null. */
-		LOOKUPS_ADD(&session->front->tally.lookups,
-		    resp->client.database, SLICE_EMPTY,
+		LOOKUPS_ADD(&session->front->tally.lookups, pending->database,
+		    SLICE_EMPTY,
 		    out->data[out->start + mark] == '$' &&
 			out->data[out->start + mark + 1] != '-');
 	}
@@ -612,13 +637,8 @@ static enum answer
 listener_answer(struct session *session, struct request *request)
 {
 	struct resp *resp = session->protocol_state;
-	enum answer answer;
+	enum answer answer = resp_answer(session, request);
 
-	/* Only their results tell what it is that he keeps. */
-	if (resp->tracker != NULL && tracker_keeps(resp->tracker) &&
-	    request->class == REQUEST_READ && session->writes.count > 0)
-		return ANSWER_WAITS;
-	answer = resp_answer(session, request);
 	request->on_taken = listener_on_taken;
 	if (resp->tracker != NULL)
 		tracker_answered(resp, request, answer);
@@ -737,6 +757,15 @@ resp_on_room(struct session *session)
 	    trackers_targets(resp->tcp->trackers), resp);
 }
 
+static const struct queued_read_protocol queued_reads = {
+    .is_eligible = resp_queued_is_eligible,
+    .find_write = resp_queued_find_write,
+    .try_out = resp_try_out,
+    .encode = resp_queued_encode,
+    .run = resp_queued_run,
+    .on_reply = resp_queued_on_reply,
+};
+
 #define REDIS_PROTOCOL(open_it, parse_it, answer_it, reply_it)              \
 	{                                                                   \
 		.metric = METRIC_PROTOCOL_RESP, .logs_in_once = true,       \
@@ -749,6 +778,7 @@ resp_on_room(struct session *session)
 		.is_new = resp_stop_is_new, .reroute = resp_drain_reroute,  \
 		.is_in_transaction = resp_stop_is_in_transaction,           \
 		.progress = resp_progress, .code = resp_code,               \
+		.queued_reads = &queued_reads,                              \
 	}
 
 const struct session_protocol redis_protocol =

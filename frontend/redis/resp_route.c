@@ -27,9 +27,8 @@
 
 /* Choosing the route */
 
-/* XREADGROUP without BLOCK is an ordinary write, which can be pipelined. */
-static bool
-lacks_block_option(const struct resp_call *call)
+bool
+resp_lacks_block_option(const struct resp_call *call)
 {
 	if (call->command->keys[0].form != SPEC_STREAMS)
 		return false;
@@ -52,7 +51,7 @@ may_block(struct resp *resp, const struct request *request)
 	resp->will_wait = false;
 	return !resp->is_in_multi &&
 	    ((command->route == ROUTE_WRITE &&
-		 !lacks_block_option(&resp->call)) ||
+		 !resp_lacks_block_option(&resp->call)) ||
 		found_nothing);
 }
 

@@ -24,6 +24,10 @@
 #include "frontend/core/worker/request.h"
 
 struct resp;
+struct resp_call;
+
+/* Returns true for XREAD or XREADGROUP without BLOCK: it can be pipelined. */
+bool resp_lacks_block_option(const struct resp_call *call);
 
 /* Runs the client's current command, which has passed the permission check. */
 enum answer resp_route(struct resp *resp, struct request *request);

@@ -4,14 +4,10 @@
 #include "frontend/write_client/write_batch.h"
 #include "frontend/write_client/write_client_state.h"
 
-struct batch_builder *
-write_client_gathers(const struct write_client *client, uint32_t batch)
+uint64_t
+write_client_answered_sequence(const struct write_client *client)
 {
-	struct write_batch *last = TAILQ_LAST(&client->queue, write_queue);
-
-	return last != NULL && !last->is_closed && last->place == batch
-	    ? &last->builder
-	    : NULL;
+	return client->answered_sequence;
 }
 
 bool

@@ -291,7 +291,7 @@ translate_refusal(struct refusal_search *search,
 	    .reason = search->error.text};
 }
 
-void
+uint64_t
 write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
     void (*on_result)(
 	void *context, void *owner, const struct write_result *result),
@@ -304,8 +304,6 @@ write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
 	struct refusal_search search;
 	struct reply_cursor cursor;
 
-	if (batch->is_reported)
-		return;
 	search.commands =
 	    batch_builder_since(&batch->builder, &(struct batch_mark){0});
 	search.sequence = reply->first_sequence + 1;
@@ -339,4 +337,5 @@ write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
 			on_result(context, token.owner, &result);
 		}
 	}
+	return cursor.sequence - 1;
 }

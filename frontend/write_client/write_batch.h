@@ -72,8 +72,11 @@ void write_batch_reset(struct write_batch *batch);
 /* Takes the groups that were added to the builder, at least one. */
 void write_batch_take(struct write_batch *batch, void *owner);
 
-/* Gives their results to the owners, unless they have some. */
-void
+/*
+ * Gives their results to the owners, which have none yet. Returns the sequence
+ * of the last command.
+ */
+uint64_t
 write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
     void (*on_result)(
 	void *context, void *owner, const struct write_result *result),

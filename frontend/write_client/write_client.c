@@ -589,8 +589,9 @@ on_answered(struct write_client *client, struct write_batch *batch,
 		rest->is_reported = batch->is_reported;
 		send_again(client, rest);
 	}
-	write_batch_deliver(
-	    batch, &reply, client->options.on_result, client->options.context);
+	if (!batch->is_reported)
+		client->answered_sequence = write_batch_deliver(batch, &reply,
+		    client->options.on_result, client->options.context);
 	batch_free(client, batch);
 	if (UNLIKELY(payload.size > VALUE_BYTES_MAX) &&
 	    TAILQ_EMPTY(&client->queue))

@@ -123,9 +123,8 @@ write_client_has_answered(const struct write_client *client, uint32_t batch);
 /* Returns the number of the batch that takes the next groups. */
 uint32_t write_client_next(const struct write_client *client);
 
-/* The batch with that number, if it still takes groups; else NULL. */
-struct batch_builder *
-write_client_gathers(const struct write_client *client, uint32_t batch);
+/* Returns the last sequence of the last batch whose results were delivered. */
+uint64_t write_client_answered_sequence(const struct write_client *client);
 
 /*
  * The builder had no room for a group, which he discarded: the next

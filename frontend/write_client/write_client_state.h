@@ -56,6 +56,7 @@ struct write_client {
 	bool is_registered;
 	uint64_t next_number; /* of the next batch that is sent */
 	uint32_t last_place; /* of the newest batch in the queue */
+	uint64_t answered_sequence;
 	uint64_t away_since_ms;
 	bool has_lost_sink; /* at any time */
 	struct error refusal; /* why it holds; OK after an answer */

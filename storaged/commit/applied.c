@@ -11,6 +11,7 @@
 #include "common/command/key_space.h"
 #include "common/journal/journal.h"
 #include "common/lsm/view/control.h"
+#include "common/lsm/view/control_history.h"
 #include "common/lsm/view/view.h"
 #include "common/metrics/metrics.h"
 #include "common/os/progress.h"
@@ -452,6 +453,8 @@ apply_next(struct commit *commit, const struct batch *batch,
 		follow_slots(commit, first_sequence);
 	point->sequence += batch_sequences(batch, first_sequence);
 	point->clock_ms = apply_clock_ms(commit->apply);
+	control_add_time(
+	    tree_control(commit->tree), first_sequence, point->clock_ms);
 	store_clock_note(commit->clock, batch, point, before_ms);
 	/*
 	 * After a flush the manifest lists a new feature, so a release that

@@ -1,12 +1,21 @@
 #include "storaged/scheduler/flush_job.h"
 
+#include <time.h>
+
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
+#include "common/base/failure_timeout.h"
 #include "common/base/sync_point.h"
 #include "common/lsm/record/merge.h"
+#include "common/lsm/view/control.h"
+#include "common/lsm/view/control_history.h"
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"
 #include "storaged/scheduler/disk_space.h"
 #include "storaged/tree/tree.h"
+
+/* A frontend moves its history lock every 10 ms, unless it hangs. */
+#define HISTORY_WAIT_MS failure_timeout(SILENCE_OF_WORKER, 2000)
 
 /* Runs inside write_table(), which closes the ranges. */
 static enum status
@@ -51,6 +60,31 @@ write_table(struct flush_job *flush, struct error *err)
 	return status;
 }
 
+/*
+ * The table has only the last version of each key. So readers that need earlier
+ * states must open the memtables before those leave the view.
+ */
+static void
+await_history_locks(struct flush_job *flush)
+{
+	static const struct timespec millisecond = {.tv_nsec = 1000000};
+	const struct control *control = tree_control(flush->rewrite.tree);
+	/* A recovery may flush writes that no reader can see yet. */
+	uint64_t wanted =
+	    u64_min(flush->point.sequence, control_published_sequence(control));
+
+	for (unsigned waited_ms = 0;; waited_ms++) {
+		uint64_t oldest = control_oldest_lock(control, wanted);
+
+		if (waited_ms >= HISTORY_WAIT_MS)
+			flush->stalled_lock = oldest;
+		if (oldest == wanted || oldest == flush->stalled_lock)
+			return;
+		sync_point("history_wait");
+		(void)nanosleep(&millisecond, NULL);
+	}
+}
+
 static void
 run(struct task *task)
 {
@@ -59,6 +93,7 @@ run(struct task *task)
 
 	sync_point("flush");
 	task->status = write_table(flush, &task->error);
+	await_history_locks(flush);
 	if (task->status == STATUS_OK)
 		rewrite_job_note_recorded(&flush->rewrite,
 		    tree_record_flush(flush->rewrite.tree, &flush->point,
@@ -70,6 +105,7 @@ flush_job_init(struct flush_job *flush, const struct shard_config *config,
     struct tree *tree, const struct disk_space *space, struct task_group *group)
 {
 	flush->space = space;
+	flush->stalled_lock = UINT64_MAX;
 	flush->rewrite.config = config;
 	flush->rewrite.tree = tree;
 	task_init(&flush->rewrite.task, group, "flush", run);

@@ -26,6 +26,7 @@ struct flush_job {
 	struct recovery_point point; /* its buffer is borrowed */
 	const struct memtable_reader *memtables[FLUSH_MEMTABLES_MAX];
 	size_t memtable_count;
+	uint64_t stalled_lock; /* a history lock that a flush has given up on */
 };
 
 void flush_job_init(struct flush_job *flush, const struct shard_config *config,

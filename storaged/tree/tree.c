@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/lsm/memtable/memtable_reader.h"
 #include "common/lsm/table/block_cache.h"
+#include "common/lsm/view/control_history.h"
 #include "common/lsm/view/view.h"
 #include "common/lsm/view/view_description.h"
 #include "common/lsm/view/view_path.h"
@@ -137,9 +138,12 @@ renew_view(struct tree *tree, struct error *err)
 	for (size_t i = 0; i < tree->frozen_count; i++)
 		readers[sources.memtable_count++] =
 		    memtable_writer_reader(tree->frozen[i].memtable);
-	if (tree->live)
+	if (tree->live) {
+		control_set_flushed(
+		    tree_control(tree), tree->catalog.recovery.sequence);
 		status =
 		    view_publisher_publish(tree->publisher, &description, err);
+	}
 	if (status == STATUS_OK)
 		status = view_open(&description, &sources, &view, err);
 	if (status == STATUS_OK) {
@@ -408,9 +412,11 @@ tree_add_part(struct tree *tree, const struct entry *entry, uint64_t hash)
 void
 tree_recycle(struct tree *tree, uint64_t applied)
 {
-	if (tree->active != NULL)
+	if (tree->active != NULL &&
+	    memtable_writer_wants_recycling(tree->active))
 		memtable_writer_recycle(tree->active,
-		    tree->live ? tree->published_sequence : applied);
+		    control_oldest_lock(tree_control(tree),
+			tree->live ? tree->published_sequence : applied));
 }
 
 void

@@ -212,11 +212,11 @@ class TransactionDoor:
     def close(self):
         self.client.close()
 
-    def ask(self, *commands):
-        """Sends them in one go; the reply to the last."""
+    def ask(self, *commands, wanted=-1):
+        """Sends them in one go; the reply to the one at index `wanted`."""
         try:
             self.client.socket.sendall(b"".join(map(encode, commands)))
-            reply = [self.client.receive() for _ in commands][-1]
+            reply = [self.client.receive() for _ in commands][wanted]
         except OSError as error:
             raise Unanswered(error) from error
         if not isinstance(reply, RespError):
@@ -355,6 +355,20 @@ class RespDoor(TransactionDoor):
                              "HINCRBY": "%d" % reply}.get(command[0]), None)
 
 
+class SharedDoor(RespDoor):
+    """Sends each read between two writes, as on a connection that a whole
+    application shares."""
+
+    def get(self, key):
+        keys = keys_of(key)
+        read = ["MGET", *keys] if len(keys) > 1 else command_of("get", key)
+        name = field_of(key)[0] if has_elements(key) else key
+        write = ["DEL", b"absent{%s}" % name]
+        reply = self.ask(write, read, write, wanted=1)
+        value = agreed(map(seen, reply if len(keys) > 1 else [reply]))
+        return Answer(True, value, None if value == "-" else value)
+
+
 class HttpDoor:
     @staticmethod
     def can(key, write):
@@ -449,4 +463,4 @@ class HttpDoor:
 
 # Each with the role of the worker behind it.
 DOORS = ((BinaryDoor, "tcp"), (RespDoor, "tcp"), (HttpDoor, "http"),
-         (TransactionDoor, "tcp"), (ScriptDoor, "tcp"))
+         (TransactionDoor, "tcp"), (ScriptDoor, "tcp"), (SharedDoor, "tcp"))

@@ -35,7 +35,7 @@ struct memtable_pin {
 void memtable_pin_take(struct memtable_pin *pin,
     struct memtable_reader *memtable, uint64_t sequence);
 
-/* Moves a held pin to a later sequence. */
+/* Moves a held pin to a later sequence, or to one that is still protected. */
 void memtable_pin_advance(struct memtable_pin *pin, uint64_t sequence);
 
 /* Accepts a pin that is not held. */

@@ -171,14 +171,20 @@ memtable_writer_enable_recycling(struct memtable_writer *writer)
 	    memtable_recycler_create(writer->base, writer->size_bytes);
 }
 
+bool
+memtable_writer_wants_recycling(const struct memtable_writer *writer)
+{
+	return writer->recycler != NULL &&
+	    writer->stats.rewritten_bytes > writer->recycle_at_bytes;
+}
+
 void
 memtable_writer_recycle(struct memtable_writer *writer, uint64_t published)
 {
 	_Atomic uint64_t *recycled = &writer->header->recycled_sequence;
 	uint64_t oldest = published;
 
-	if (writer->recycler == NULL ||
-	    writer->stats.rewritten_bytes <= writer->recycle_at_bytes)
+	if (!memtable_writer_wants_recycling(writer))
 		return;
 	writer->recycle_at_bytes = writer->stats.rewritten_bytes +
 	    writer->size_bytes / RECYCLE_DIVISOR;

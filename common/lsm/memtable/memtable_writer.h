@@ -70,6 +70,9 @@ enum status memtable_writer_create(struct file_system *fs, const char *path,
  */
 void memtable_writer_enable_recycling(struct memtable_writer *writer);
 
+/* Returns false if memtable_writer_recycle() would do nothing. */
+bool memtable_writer_wants_recycling(const struct memtable_writer *writer);
+
 /*
  * Call between two batches. Now and then, frees the versions that no reader can
  * see any more. A reader without a pin must load `published`, or a later

@@ -7,15 +7,10 @@
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
 #include "common/command/stamp.h"
-#include "common/lsm/view/control_format.h"
+#include "common/lsm/view/control_private.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
-
-struct control {
-	struct control_block *block; /* mapped; read-only for readers */
-	struct file *file; /* kept open to be told from another at its path */
-};
 
 static void header_encode(uint8_t *header, unsigned shard, const uint8_t *id);
 static enum status header_check(

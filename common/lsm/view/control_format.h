@@ -32,6 +32,14 @@
 #define CONTROL_STORE_ID_OFFSET 16
 #define CONTROL_CHECKSUM_OFFSET 56
 
+#define CONTROL_TIMES 128u
+
+/* The store clock of the batches from a sequence on. */
+struct control_time {
+	_Atomic uint64_t sequence;
+	_Atomic uint64_t clock_ms;
+};
+
 struct control_block {
 	uint8_t header[64];
 	_Atomic uint64_t view_number; /* 0: none was ever published */
@@ -55,9 +63,13 @@ struct control_block {
 	_Atomic uint64_t is_space_for_compaction;
 	_Atomic uint64_t shards_sequence; /* control_publish_shards() */
 	_Atomic uint64_t drain_reserve_bytes;
+	/* control_history.h */
+	_Atomic uint64_t flushed_sequence;
+	_Atomic uint64_t time_count; /* ever added to the ring `times` */
+	struct control_time times[CONTROL_TIMES];
 };
 
-_Static_assert(sizeof(struct control_block) == 216, "layout");
+_Static_assert(sizeof(struct control_block) == 2280, "layout");
 _Static_assert(sizeof(_Atomic uint64_t) == 8, "layout");
 
 #endif

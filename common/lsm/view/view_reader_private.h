@@ -1,6 +1,6 @@
 /*
- * view_reader_private - the state of a reader, for view_reader.c and
- * view_reader_pin.c.
+ * view_reader_private - the state of a reader, for view_reader.c,
+ * view_reader_pin.c and view_history.c.
  */
 #ifndef COMMON_LSM_VIEW_VIEW_READER_PRIVATE_H
 #define COMMON_LSM_VIEW_VIEW_READER_PRIVATE_H

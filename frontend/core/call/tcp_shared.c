@@ -10,15 +10,20 @@ tcp_update(struct tcp_shared *tcp)
 	tcp->server.uptime_ms = loop_now_ms(front->loop) - front->started_ms;
 }
 
-void
-tcp_set_error(struct tcp_shared *tcp, struct request *request)
+enum metric_reason
+tcp_take_reason(struct tcp_shared *tcp)
 {
 	enum status failure = tcp->reader.failure;
 
 	tcp->reader.failure = STATUS_OK;
-	request_set_error(request,
-	    failure == STATUS_OK ? METRIC_REASON_INVALID
-				 : tally_reason(failure));
+	return failure == STATUS_OK ? METRIC_REASON_INVALID
+				    : tally_reason(failure);
+}
+
+void
+tcp_set_error(struct tcp_shared *tcp, struct request *request)
+{
+	request_set_error(request, tcp_take_reason(tcp));
 }
 
 void

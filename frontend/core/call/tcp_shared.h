@@ -49,7 +49,10 @@ struct tcp_shared {
 /* Makes `server` current. */
 void tcp_update(struct tcp_shared *tcp);
 
-/* The reply is an error: by the read that failed if one did. */
+/* Returns the reason for an error reply: the read that failed, if one did. */
+enum metric_reason tcp_take_reason(struct tcp_shared *tcp);
+
+/* The reply is an error, for that reason. */
 void tcp_set_error(struct tcp_shared *tcp, struct request *request);
 
 /*

@@ -23,8 +23,5 @@ failed_write_handle(struct session *session, const struct write_result *result)
 		write->is_submitted = true;
 		return true;
 	}
-	session->lost_write |= result->outcome != WRITE_EVALUATED ||
-	    result->worst == GROUP_NO_PLACE ||
-	    result->worst == GROUP_REPLY_FULL;
 	return false;
 }

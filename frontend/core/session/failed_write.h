@@ -1,7 +1,7 @@
 /*
  * failed_write - what a session does when its oldest write has an error.
  *
- * For session_requests.c.
+ * For session_results.c.
  */
 #ifndef FRONTEND_CORE_SESSION_FAILED_WRITE_H
 #define FRONTEND_CORE_SESSION_FAILED_WRITE_H
@@ -11,10 +11,7 @@
 struct session;
 struct write_result;
 
-/*
- * Returns true if the write gets another attempt, and keeps its reply pending.
- * Otherwise notes whether the reads that were answered from it are invalid.
- */
+/* Returns true if the write gets another attempt; its reply stays pending. */
 bool
 failed_write_handle(struct session *session, const struct write_result *result);
 

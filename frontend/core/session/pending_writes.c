@@ -37,41 +37,29 @@ pending_writes_shrink(struct pending_writes *writes)
 	writes->first = 0;
 }
 
-static struct pending_write *
-newest_of(const struct pending_writes *writes)
-{
-	return &writes->items[(writes->first + writes->count - 1) &
-	    (writes->capacity - 1)];
-}
-
 bool
 pending_writes_has_room(const struct pending_writes *writes, size_t size)
 {
-	return newest_of(writes)->reads < WRITE_READS_MAX &&
+	return pending_writes_newest(writes)->reads < WRITE_READS_MAX &&
 	    buffer_size(&writes->replies) + size <= PENDING_REPLIES_BYTES_MAX;
 }
 
-bool
-pending_writes_add_read(
-    struct pending_writes *writes, struct slice reply, bool is_certain)
+void
+pending_writes_add_reply(struct pending_writes *writes, struct slice reply)
 {
-	if (!pending_writes_has_room(writes, reply.size))
-		return false;
-	newest_of(writes)->reads++;
-	buffer_append_byte(&writes->replies, is_certain);
+	CHECK(pending_writes_has_room(writes, reply.size));
+	pending_writes_newest(writes)->reads++;
 	sized_append(&writes->replies, reply);
-	return true;
 }
 
 struct slice
-pending_writes_take_read(struct pending_writes *writes, bool *is_certain)
+pending_writes_take_bytes(struct pending_writes *writes)
 {
 	struct slice bytes = buffer_slice(&writes->replies);
-	size_t size = u32_load(bytes.data + 1);
+	size_t size = u32_load(bytes.data);
 
-	*is_certain = bytes.data[0] != 0;
-	buffer_consume(&writes->replies, 1 + sizeof(uint32_t) + size);
-	return slice_of(bytes.data + 1 + sizeof(uint32_t), size);
+	buffer_consume(&writes->replies, sizeof(uint32_t) + size);
+	return slice_of(bytes.data + sizeof(uint32_t), size);
 }
 
 void

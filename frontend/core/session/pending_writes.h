@@ -22,7 +22,11 @@ struct pending_writes {
 	uint32_t count;
 	uint32_t
 	    oldest_reply; /* the number of the first one; it wraps around */
-	struct buffer replies; /* to reads: size and bytes of each */
+	/*
+	 * The size and bytes of each ready reply and of each queued read, in the
+	 * order of their requests.
+	 */
+	struct buffer replies;
 };
 
 /* What such replies may take; with more, reads wait. */
@@ -31,17 +35,20 @@ struct pending_writes {
 /* Whether there is room for a reply that stands behind the newest write. */
 bool pending_writes_has_room(const struct pending_writes *writes, size_t size);
 
-/*
- * Keeps the reply to a read that stands behind the newest write, of which there
- * is one. False if there is no room for it. One that is certain does not depend
- * on what comes of the writes.
- */
-bool pending_writes_add_read(
-    struct pending_writes *writes, struct slice reply, bool is_certain);
+/* Keeps a ready reply, which follows the newest write. It must have room. */
+void
+pending_writes_add_reply(struct pending_writes *writes, struct slice reply);
 
-/* Takes the reply to the oldest read, borrowed until the next call. */
-struct slice
-pending_writes_take_read(struct pending_writes *writes, bool *is_certain);
+/* Takes the oldest entry of `replies`, borrowed until the next is added. */
+struct slice pending_writes_take_bytes(struct pending_writes *writes);
+
+/* There must be one. */
+static inline struct pending_write *
+pending_writes_newest(const struct pending_writes *writes)
+{
+	return &writes->items[(writes->first + writes->count - 1) &
+	    (writes->capacity - 1)];
+}
 
 void pending_writes_grow(struct pending_writes *writes);
 

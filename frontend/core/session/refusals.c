@@ -66,6 +66,9 @@ refusals_note(const struct identity *identity, enum access access,
 	    .last_ns = loop_now_ns(front->loop)};
 	uint64_t suppressed;
 
+	/* The request will run again, after the pending writes. */
+	if (identity->session->is_in_trial)
+		return;
 	/* A denial in a script is final, so it is always recorded. */
 	if (context != REFUSED_IN_SCRIPT && !identity_is_current(identity))
 		return;

@@ -4,8 +4,8 @@
  * Replies go out in the order of the requests. Writes may follow one another
  * into the batch without waiting, and their results come in that order; any
  * other request is answered only when no result is due. So a read sees the
- * writes in front of it, and an error never overtakes a result. One of what
- * they have just written need not wait: session_answer_ahead(). A
+ * writes in front of it, and an error never overtakes a result. A read between
+ * writes does not hold up the later ones: queued_reads.h. A
  * request that has to wait stays in the input and is parsed again, so it
  * changes nothing before it is sure to be answered.
  *
@@ -70,6 +70,7 @@
 #define STRANGER_BYTES_MAX (16u << 10)
 #define STRANGER_MS 10000u
 
+struct queued_read_protocol;
 struct trace_words;
 struct traced_write;
 struct write_result;
@@ -129,6 +130,9 @@ struct session_protocol {
 	 * submitted it elsewhere and will fill its reply. May be NULL.
 	 */
 	bool (*resubmit)(struct session *session, struct pending_write *write);
+
+	/* NULL if every read waits for the results of earlier writes. */
+	const struct queued_read_protocol *queued_reads;
 
 	/* Writes why, whatever is asked, to one who is not let in. */
 	void (*refuse)(struct session *session, enum status status,
@@ -236,7 +240,10 @@ struct session {
 	/* The protocol has the beginning of a request, taken off the input. */
 	bool has_part;
 	struct pending_writes writes;
-	bool lost_write; /* since no result was due, one was not applied */
+	/* For queued_reads.h: */
+	struct write_waiter marker_waiter;
+	uint64_t next_write; /* the stream offset of a write in the input */
+	bool is_in_trial;
 	/* That result may never come: the end of this process has none. */
 	bool is_parked;
 	struct memory_claim

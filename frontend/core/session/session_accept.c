@@ -58,6 +58,7 @@ session_create(struct front *front, struct stream *stream,
 	struct session *session = mem_new(sizeof(*session));
 
 	session->waiter.on_result = session_on_batch_result;
+	session->marker_waiter.on_result = session_on_marker_result;
 	session->front = front;
 	session->accepted_ms = loop_now_ms(front->loop);
 	session->identity = (struct identity){.front = front,

@@ -1,12 +1,12 @@
 /*
  * Not passed, of struct session:
  *   set up again   waiter front stream protocol_state state rest address user
- *                  link traced has_part kept_bytes replay_end
+ *                  link traced has_part kept_bytes replay_end marker_waiter
  *   unset once it is settled, or set again by the next request
- *                  is_paused has_ended writes lost_write is_parked
+ *                  is_paused has_ended writes is_in_trial is_parked
  *                  request_claim parser_bytes copy_claim replies permit cold
  *                  owner_wait_ms owner_wait_end request arrived_ns delayed_ns
- *                  delayed_end held_place held_ns busy_link
+ *                  delayed_end held_place held_ns busy_link next_write
  *   of the stop    spared_since_ms slow_since_ms is_passed
  */
 #include "frontend/core/session/session_handover.h"

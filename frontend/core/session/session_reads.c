@@ -1,12 +1,9 @@
 #include "frontend/core/session/session_reads.h"
 
-#include "common/base/check.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/net/stream.h"
-#include "common/shard/slot_table.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/session/session.h"
-#include "frontend/write_client/write_client.h"
 
 /* Upper bound for the reply to a request with is_certain. */
 #define CERTAIN_REPLY_BYTES_MAX 4096
@@ -79,77 +76,18 @@ session_lacks_majority(const struct session *session)
 		reads_is_isolated(reads));
 }
 
-/* Returns true if a move may release slots before the open batch is applied. */
-static bool
-may_lose_slots(struct front *front)
-{
-	const struct slot_table *table;
-	struct error ignored;
-
-	if (front_refresh(front, &ignored) != STATUS_OK)
-		return true;
-	table = view_reader_slots(front->reader);
-	return table != NULL && slot_table_has(table, SLOTS_EXPORTING);
-}
-
-/*
- * Answers a read from the open batch, if that batch holds all the session's
- * pending writes and determines the values of the keys. The read takes effect
- * together with the batch. Returns false if it must wait, since other clients
- * may change keys that the batch does not cover. Replies that include sequence
- * numbers cannot be built yet.
- */
-static bool
-answer_from_writes(struct session *session, struct request *request)
-{
-	struct pending_writes *writes = &session->writes;
-	struct batch_builder *batch = write_client_gathers(
-	    session->front->write_client, writes->items[writes->first].batch);
-	struct slice reply;
-
-	if (batch == NULL || request->class != REQUEST_READ ||
-	    request->operation != METRIC_OPERATION_GET ||
-	    session->protocol->metric != METRIC_PROTOCOL_RESP ||
-	    !batch_builder_is_answerable(batch) ||
-	    (UNLIKELY(session->front->is_sharded) &&
-		may_lose_slots(session->front)))
-		return false;
-	request->batch = batch;
-	if (session->protocol->answer(session, request) != ANSWER_REPLIED)
-		return false;
-	reply = buffer_slice(request->out);
-	if (reply.size == 0 || !pending_writes_add_read(writes, reply, false))
-		return false;
-	/* The GET is measured when its reply is sent, with the write's. */
-	tally_add(&session->front->tally, METRIC_OPERATION_COUNT);
-	return true;
-}
-
-/*
- * Answers a request whose reply depends on no result, and only has to follow
- * the pending ones, such as QUEUED in a MULTI. Returns false if it must wait.
- */
-static bool
-answer_certain(struct session *session, struct request *request)
+bool
+session_answer_ahead(struct session *session, struct request *request)
 {
 	struct pending_writes *writes = &session->writes;
 	enum answer answer;
 
-	if (!request->is_certain ||
-	    !pending_writes_has_room(writes, CERTAIN_REPLY_BYTES_MAX))
+	if (!pending_writes_has_room(writes, CERTAIN_REPLY_BYTES_MAX))
 		return false;
 	answer = session->protocol->answer(session, request);
 	if (answer != ANSWER_REPLIED && answer != ANSWER_DONE)
 		return false;
-	CHECK(
-	    pending_writes_add_read(writes, buffer_slice(request->out), true));
+	pending_writes_add_reply(writes, buffer_slice(request->out));
 	tally_add(&session->front->tally, request->operation);
 	return true;
-}
-
-bool
-session_answer_ahead(struct session *session, struct request *request)
-{
-	return answer_certain(session, request) ||
-	    answer_from_writes(session, request);
 }

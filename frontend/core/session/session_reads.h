@@ -31,7 +31,7 @@ enum read_verdict session_may_read(
 bool session_lacks_majority(const struct session *session);
 
 /*
- * Answers a request while earlier writes are pending, and holds the reply until
+ * Answers a request with `is_certain` while earlier writes are pending, and holds the reply until
  * their results arrive. Returns false if the request must wait and run again.
  */
 bool session_answer_ahead(struct session *session, struct request *request);

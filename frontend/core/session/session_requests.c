@@ -6,8 +6,8 @@
 #include "common/loop/loop.h"
 #include "common/net/stream_hold.h"
 #include "frontend/core/session/commits.h"
-#include "frontend/core/session/failed_write.h"
 #include "frontend/core/session/routing.h"
+#include "frontend/core/session/queued_reads.h"
 #include "frontend/core/session/session_limits.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
@@ -20,11 +20,10 @@
 #include "frontend/core/store/write_status.h"
 #include "frontend/write_client/write_client.h"
 
-/* Memory kept for the replies that are built while writes are pending. */
-#define ASIDE_BYTES_KEPT 4096
-
 static bool
 answered(struct session *session, struct request *request, enum answer answer);
+static bool
+await(struct session *session, struct request *request, enum answer answer);
 static bool run_read(struct session *session, struct request *request);
 static bool run_write(struct session *session, struct request *request);
 
@@ -233,6 +232,30 @@ keep_pinned(struct front *front)
 	}
 }
 
+/* Handles a request that writes nothing, while earlier writes are pending. */
+static __attribute__((noinline)) bool
+run_after_writes(struct session *session, struct request *request)
+{
+	enum queueing queueing;
+
+	if (request->is_certain) {
+		if (!session_answer_ahead(session, request))
+			return rerun_request(session, request);
+		if (UNLIKELY(session->front->trace != NULL))
+			trace_answered(session, request);
+		return taken(session, request);
+	}
+	queueing = queued_reads_offer(session, request);
+	if (queueing == QUEUEING_DONE)
+		return taken(session, request);
+	if (queueing == QUEUEING_FAILED_TRIAL)
+		return await(session, request, ANSWER_WAITS);
+	(void)rerun_request(session, request);
+	if (queueing == QUEUEING_NOT_YET)
+		stream_receive_in_pause(session->stream);
+	return false;
+}
+
 /* Answers a request that writes nothing. Its reply follows all pending ones. */
 static bool
 run_read(struct session *session, struct request *request)
@@ -241,13 +264,8 @@ run_read(struct session *session, struct request *request)
 	enum answer answer;
 	struct error err;
 
-	if (UNLIKELY(session->writes.count > 0)) {
-		if (!session_answer_ahead(session, request))
-			return rerun_request(session, request);
-		if (UNLIKELY(session->front->trace != NULL))
-			trace_answered(session, request);
-		return taken(session, request);
-	}
+	if (UNLIKELY(session->writes.count > 0))
+		return run_after_writes(session, request);
 	if (request->class != REQUEST_READ)
 		keep_pinned(session->front);
 	else if (UNLIKELY(!session->front->is_fresh ||
@@ -452,18 +470,6 @@ answered(struct session *session, struct request *request, enum answer answer)
 	return goes_on;
 }
 
-/* Where the reply to the next request goes: aside while results are due. */
-static struct buffer *
-output_of(struct session *session)
-{
-	struct front *front = session->front;
-
-	if (LIKELY(session->writes.count == 0 && session->stream != NULL))
-		return stream_output(session->stream);
-	buffer_clear(&front->aside, ASIDE_BYTES_KEPT);
-	return &front->aside;
-}
-
 /* Runs one request. Returns false if none is complete, or if it must wait. */
 static inline __attribute__((always_inline)) bool
 take_request(struct session *session)
@@ -473,7 +479,7 @@ take_request(struct session *session)
 
 	if (request.input.size == 0)
 		return false;
-	request.out = output_of(session);
+	request.out = session_output(session);
 	request.mark = buffer_size(request.out);
 	if (!session->protocol->parse(session, &request))
 		return await_rest(session, &request);
@@ -500,7 +506,7 @@ run_again(struct session *session)
 	front->is_fresh = false;
 	session_move(session, session->rest);
 	request.lookups = front->tally.lookups.totals;
-	request.out = output_of(session);
+	request.out = session_output(session);
 	request.mark = buffer_size(request.out);
 	/*
 	 * Parse again if the input buffer has moved, and always for a protocol
@@ -551,6 +557,11 @@ take_delayed_requests(struct session *session)
 	struct stream *stream = session->stream;
 	bool continues = true;
 
+	/* The new input may have a write, which lets a waiting read be queued. */
+	if (session->state == SESSION_WAITING) {
+		session_move(session, session->rest);
+		stream_resume(stream);
+	}
 	while (continues && stream_takes(stream) &&
 	    stream_received_bytes(stream) - stream_input(stream).size <
 		session->delayed_end)
@@ -614,22 +625,6 @@ on_end(struct stream *stream, void *context)
 	session_finish_idle(session);
 }
 
-void
-session_abandon_writes(struct session *session)
-{
-	static const struct write_result lost = {.outcome = WRITE_UNKNOWN,
-	    .status = STATUS_UNKNOWN,
-	    .reason = "the frontend has shut down"};
-
-	while (session->writes.count > 0) {
-		struct pending_write write =
-		    pending_writes_pop(&session->writes);
-
-		session->protocol->reply(
-		    session, &write, &lost, output_of(session));
-	}
-}
-
 static void
 on_closed(struct stream *stream, void *context, enum stream_end why)
 {
@@ -673,97 +668,6 @@ const struct stream_handlers session_handlers = {
     .on_closed = on_closed,
     .on_drained = on_drained,
 };
-
-/* Waiting sessions */
-
-/* The last result that was due has come. */
-static void
-on_settled(struct session *session)
-{
-	session_unclaim(session);
-	session->replies.old_bytes = 0;
-	session->lost_write = false;
-	if (session->stream == NULL) {
-		session_free(session);
-	} else if (session->state == SESSION_WAITING) {
-		session_wake(session);
-	} else if (session->state == SESSION_LAST) {
-		stream_finish(session->stream);
-	} else {
-		session_set_silence(session);
-		session_finish_idle(session);
-	}
-}
-
-static void
-reply_to_reads(struct session *session, unsigned count, struct buffer *out)
-{
-	for (; count > 0; count--) {
-		bool is_certain;
-		struct slice reply =
-		    pending_writes_take_read(&session->writes, &is_certain);
-
-		if (!is_certain)
-			tally_get_with_result(&session->front->tally);
-		if (session->lost_write && !is_certain) {
-			session->protocol->refuse(session, STATUS_LIMITED,
-			    "not read: an earlier write on this connection "
-			    "returned an error",
-			    out);
-			tally_error(tally_reason(STATUS_LIMITED),
-			    session->protocol->metric);
-		} else {
-			buffer_append_slice(out, reply);
-		}
-	}
-	if (session->writes.count == 0)
-		buffer_clear(&session->writes.replies, 4096);
-}
-
-static inline __attribute__((always_inline)) void
-fill_oldest_reply(struct session *session, const struct write_result *result,
-    bool is_submitted)
-{
-	struct front *front = session->front;
-	struct pending_write write;
-	struct buffer *out;
-
-	if (UNLIKELY(result->outcome != WRITE_EVALUATED ||
-		result->worst > GROUP_CONDITION_FAILED) &&
-	    failed_write_handle(session, result))
-		return;
-	write = pending_writes_pop(&session->writes);
-	out = LIKELY(session->stream != NULL) ? stream_output(session->stream)
-					      : output_of(session);
-	CHECK(write.is_submitted == is_submitted);
-	session->protocol->reply(session, &write, result, out);
-	tally_result(&front->tally, session->protocol->metric, &write, result);
-	if (UNLIKELY(write.reads > 0 || write.is_traced)) {
-		/* A trace may send, and the GETs must be counted by then. */
-		reply_to_reads(session, write.reads, out);
-		if (write.is_traced)
-			trace_result(session, result);
-	}
-	if (LIKELY(session->stream != NULL))
-		session_reply_count(session);
-	if (session->writes.count == 0)
-		on_settled(session);
-}
-
-void
-session_fill_reply(struct session *session, uint32_t reply_number,
-    const struct write_result *result)
-{
-	CHECK(session_reply_is_due(session, reply_number));
-	fill_oldest_reply(session, result, true);
-}
-
-void
-session_on_batch_result(
-    struct write_waiter *waiter, const struct write_result *result)
-{
-	fill_oldest_reply((struct session *)waiter, result, false);
-}
 
 /* All sessions */
 

@@ -38,6 +38,10 @@ void session_fill_reply(struct session *session, uint32_t reply_number,
 void session_on_batch_result(
     struct write_waiter *waiter, const struct write_result *result);
 
+/* The same for the marker of a queued read. */
+void session_on_marker_result(
+    struct write_waiter *waiter, const struct write_result *result);
+
 /* Creates the session of an accepted connection. */
 void *session_accept(struct stream *stream, void *context);
 /* Like session_accept(), for the cluster port. */

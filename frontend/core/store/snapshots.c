@@ -10,6 +10,7 @@
 
 struct snapshots {
 	struct view_reader *current;
+	struct view_reader *origin; /* of new snapshots */
 	LIST_HEAD(, snapshot) all;
 	uint64_t adopted_count; /* of `current` at the last update */
 	bool is_full[SNAPSHOT_KIND_COUNT];
@@ -32,7 +33,7 @@ snapshots_create(struct view_reader *current)
 {
 	struct snapshots *snapshots = mem_new(sizeof(*snapshots));
 
-	snapshots->current = current;
+	snapshots->current = snapshots->origin = current;
 	LIST_INIT(&snapshots->all);
 	return snapshots;
 }
@@ -45,10 +46,16 @@ snapshots_close(struct snapshots *snapshots)
 }
 
 void
+snapshots_set_origin(struct snapshots *snapshots, struct view_reader *reader)
+{
+	snapshots->origin = reader;
+}
+
+void
 snapshot_init(struct snapshot *snapshot, struct snapshots *snapshots,
     unsigned database, struct slice key)
 {
-	snapshot->reader = view_reader_pin(snapshots->current);
+	snapshot->reader = view_reader_pin(snapshots->origin);
 	snapshot->set = snapshots;
 	snapshot->database = database;
 	snapshot->key = (struct buffer){0};

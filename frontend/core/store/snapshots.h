@@ -69,8 +69,12 @@ struct snapshots *snapshots_create(struct view_reader *current);
 /* Accepts NULL. */
 void snapshots_close(struct snapshots *snapshots);
 
+/* Sets the reader that new snapshots pin. At first that is the frontend's. */
+void
+snapshots_set_origin(struct snapshots *snapshots, struct view_reader *reader);
+
 /*
- * Pins the state that the frontend's reader shows. `key` is copied. If it is
+ * Pins the state that this reader shows. `key` is copied. If it is
  * not empty, only that key and its elements will be read.
  */
 void snapshot_init(struct snapshot *snapshot, struct snapshots *snapshots,

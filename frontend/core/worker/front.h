@@ -46,6 +46,7 @@ struct identities;
 struct collector;
 struct messages;
 struct net_options;
+struct queued_reads;
 struct refusals;
 struct reservations;
 struct session;
@@ -203,6 +204,7 @@ struct front {
 	struct cold_reads *cold;
 	struct pin_timer *pin_timer; /* of the reader */
 	struct snapshots *snapshots; /* of large replies */
+	struct queued_reads *queued_reads;
 	struct identities *identities;
 	struct first_user *first_user; /* NULL: he is not ours to make */
 	struct expiries *expiries; /* NULL: likewise */

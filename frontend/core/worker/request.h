@@ -48,7 +48,7 @@ enum answer {
 /* What a protocol notes of a write in order to reply to it. */
 #define WRITE_NOTE_BYTES 16u
 
-#define WRITE_READS_MAX 0x7fffu
+#define WRITE_READS_MAX 0x3fffu
 
 /* A write whose result is due. */
 struct pending_write {
@@ -56,7 +56,8 @@ struct pending_write {
 	uint64_t arrived_ns;
 	uint8_t operation; /* enum metric_operation */
 	bool is_submitted; /* its result does not come from the write client */
-	uint16_t reads : 15; /* behind it, that are answered with it */
+	uint16_t reads : 14; /* behind it, that are answered with it */
+	uint16_t is_marker : 1; /* of a read: queued_reads.h */
 	uint16_t is_traced : 1; /* trace_result() */
 	uint32_t batch; /* write_client_commit() */
 };
@@ -91,11 +92,7 @@ struct request {
 	enum metric_reason reason;
 	/* Called when it is sure that it does not run anew; or NULL. */
 	void (*on_taken)(struct session *session);
-	/*
-	 * WRITE: where it goes. READ: the batch that says what its keys have,
-	 * which is not to be changed; NULL: the store does.
-	 */
-	struct batch_builder *batch;
+	struct batch_builder *batch; /* WRITE: where it goes */
 	struct batch_mark begun; /* where its groups begin */
 	size_t old_bytes; /* about, of the values that the reply returns */
 	struct lookup_counts lookups; /* of all sessions, before it began */

@@ -46,10 +46,6 @@ tally_flush_results(void *context)
 	elapsed_ns = loop_now_ns(tally->loop) - tally->arrived_ns;
 	count(
 	    tally->operation, tally->protocol, elapsed_ns, tally->result_count);
-	if (tally->get_count > 0)
-		count(METRIC_OPERATION_GET, tally->protocol, elapsed_ns,
-		    tally->get_count);
-	tally->get_count = 0;
 	tally->total += tally->result_count;
 	tally->result_count = 0;
 	/* Some writes return the old value. */

@@ -28,7 +28,6 @@ struct tally {
 	enum metric_protocol protocol;
 	uint64_t arrived_ns;
 	uint64_t result_count;
-	uint64_t get_count; /* GETs whose replies waited for these results */
 	struct loop_task task; /* tells of them at the end of a turn */
 	struct lookup_counts told_lookups;
 	/* What was answered together took so long; NULL: nobody asks. */
@@ -60,13 +59,6 @@ void tally_result(struct tally *tally, enum metric_protocol protocol,
  * and before each send: a client that has its reply finds the write counted.
  */
 void tally_flush_results(void *context);
-
-/* Counts a GET whose reply waited for the last tally_result(). */
-static inline void
-tally_get_with_result(struct tally *tally)
-{
-	tally->get_count++;
-}
 
 /* Counts one operation that was answered with an error. */
 void tally_error(enum metric_reason reason, enum metric_protocol protocol);

@@ -104,6 +104,7 @@ struct resp_pending {
 	bool is_muted;
 	bool is_noted; /* for tracker.h */
 	uint16_t row; /* of its command: resp_server.h */
+	uint8_t database; /* a SELECT may run before the reply */
 	struct resp_transaction *transaction; /* whose group it is, or NULL */
 };
 
@@ -119,7 +120,7 @@ struct resp_call {
 	const struct tcp_store *store; /* READ */
 	const struct scan_cursor_store *cursors; /* of SCAN, or NULL */
 	struct tcp_task *task; /* READ; deinit it when it is done */
-	struct batch_builder *batch; /* WRITE; else see struct request */
+	struct batch_builder *batch; /* WRITE */
 	struct resp_pending *pending; /* WRITE */
 	struct buffer *out;
 	struct resp_deferred *deferred; /* NULL: there is no connection */
@@ -129,7 +130,7 @@ struct resp_call {
 	bool is_script; /* a script has called it */
 	/* Its MULTI has committed, so its reply must not be refused. */
 	bool is_committed;
-	bool is_published; /* PUBLISH: its transaction has sent the message */
+	bool is_published; /* PUBLISH: another run sends the message */
 	/*
 	 * What goes over much holds up all clients of this worker: it may move
 	 * to where scripts run, and then answers WRITES.

@@ -9,18 +9,11 @@ resp_long_read_run(struct resp_call *call, enum snapshot_kind kind,
     enum answer (*step)(struct resp_call *call))
 {
 	struct front *front;
-	enum answer answer;
 
 	/* A transaction or a script makes all runs at once, on one state. */
 	if (!call->may_move || call->deferred == NULL)
 		return step(call);
 	front = call->deferred->session->front;
 	(void)task_snapshot_enter(call->task, front);
-	answer = step(call);
-	/* A run on the client's pending writes has no state to keep. */
-	if (answer == ANSWER_AGAIN && call->batch != NULL) {
-		tcp_task_deinit(call->task);
-		answer = ANSWER_WAITS;
-	}
-	return task_snapshot_leave(call->task, front, kind, answer);
+	return task_snapshot_leave(call->task, front, kind, step(call));
 }

@@ -1,6 +1,5 @@
 /* The commands of the Redis protocol that read the store. */
 #include "common/codec/glob.h"
-#include "common/command/batch.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/os/random.h"
 #include "frontend/redis/commands/resp_handlers.h"
@@ -20,8 +19,7 @@ resp_unread(struct resp_call *call)
 {
 	if (UNLIKELY(call->moves))
 		return ANSWER_WRITES;
-	return call->batch == NULL && call->cold == 0 ? ANSWER_REPLIED
-						      : ANSWER_WAITS;
+	return call->cold == 0 ? ANSWER_REPLIED : ANSWER_WAITS;
 }
 
 /* Returns the key if the call counts as a use of it, or else nothing. */
@@ -41,25 +39,6 @@ resp_count_lookup(const struct resp_call *call, struct slice key, bool found)
 {
 	LOOKUPS_ADD(call->store->lookups, call->database,
 	    key_if_used(call, key), found);
-}
-
-/*
- * Reads from the batch in which the client's last writes stand. Where it does
- * not say what the key has, nothing is written, and the read will run anew.
- */
-static bool
-look_up_written(
-    struct resp_call *call, uint32_t index, struct tcp_entry *out, bool *found)
-{
-	struct command command;
-
-	if (!batch_builder_find(
-		call->batch, call->database, call->arguments[index], &command))
-		return false;
-	*found = command.op == COMMAND_PUT;
-	*out = (struct tcp_entry){.value = command.value};
-	resp_count_lookup(call, command.key, *found);
-	return true;
 }
 
 /* The empty key is absent. A key that is too long is refused. */
@@ -82,8 +61,6 @@ resp_look_up(
 
 	if (UNLIKELY(size == 0 || size > call->server->key_bytes_max))
 		return look_up_invalid(call, index, out, found);
-	if (UNLIKELY(call->batch != NULL))
-		return look_up_written(call, index, out, found);
 	if (LIKELY(
 		store->ask(store->context, call->database,
 		    call->arguments[index], out, found, &err) == STATUS_OK)) {

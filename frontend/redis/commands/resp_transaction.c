@@ -64,6 +64,12 @@ resp_transaction_bytes(const struct resp_transaction *transaction)
 	return buffer_size(&transaction->queued);
 }
 
+uint32_t
+resp_transaction_count(const struct resp_transaction *transaction)
+{
+	return transaction->count;
+}
+
 struct slice
 resp_transaction_queued(const struct resp_transaction *transaction)
 {
@@ -420,6 +426,18 @@ transaction_run_step(struct resp_transaction *transaction,
 	tcp_task_deinit(call->task);
 }
 
+bool
+resp_transaction_check_reply(const struct resp_call *call, size_t mark)
+{
+	if (buffer_size(call->out) - mark <= RESP_REPLY_BYTES_MAX)
+		return true;
+	call->out->end = call->out->start + mark;
+	resp_write_error(call->out,
+	    "ERR the reply would have over %u bytes; ask for fewer keys",
+	    RESP_REPLY_BYTES_MAX);
+	return false;
+}
+
 enum answer
 resp_transaction_run(
     struct resp_transaction *transaction, const struct resp_call *call)
@@ -431,14 +449,11 @@ resp_transaction_run(
 	resp_write_array(call->out, transaction->count);
 	while (transaction->next_step < transaction->count) {
 		transaction_run_step(transaction, call->store, call->out);
-		if (buffer_size(call->out) - mark <= RESP_REPLY_BYTES_MAX)
-			continue;
-		call->out->end = call->out->start + mark;
-		resp_write_error(call->out,
-		    "ERR the reply would have over %u bytes; ask for fewer "
-		    "keys",
-		    RESP_REPLY_BYTES_MAX);
-		break;
+		/* Only the trial of a queued read lets a step give up. */
+		if (transaction->call.moves)
+			return ANSWER_WAITS;
+		if (!resp_transaction_check_reply(call, mark))
+			break;
 	}
 	return transaction->publishes ? ANSWER_DONE : ANSWER_REPLIED;
 }

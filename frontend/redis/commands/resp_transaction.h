@@ -166,4 +166,12 @@ bool resp_transaction_splice_copy(
 void resp_transaction_splice_run(
     struct resp_transaction *transaction, struct buffer *out);
 
+uint32_t resp_transaction_count(const struct resp_transaction *transaction);
+
+/*
+ * Returns false if the reply to a read-only EXEC, which begins at `mark`, is
+ * too large. It has then been replaced with an error.
+ */
+bool resp_transaction_check_reply(const struct resp_call *call, size_t mark);
+
 #endif

@@ -127,6 +127,9 @@ class Value(Client):
         commands = self.choose_commands()
         context = self.chance.choice((None, None, "MULTI", "EVAL", "FCALL"))
         if context is None:
+            # Reads between writes, as on a connection that is shared.
+            if self.chance.random() < 0.2:
+                commands[1:1] = self.model.READS
             self.run_pipelined(commands)
         else:
             self.run_atomically(context, commands)

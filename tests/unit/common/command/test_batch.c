@@ -688,28 +688,6 @@ groups_behind_a_mark_are_dropped(void)
 
 /* Three values of any size fit in a reply, and as many small results. */
 static void
-only_copied_values_can_fill_a_reply(void)
-{
-	const struct command increment = {
-	    .op = COMMAND_INCREMENT, .key = slice_of_string("k"), .delta = 1};
-	const struct command get = {.op = COMMAND_DELETE,
-	    .flags = COMMAND_IF_ABSENT | COMMAND_RETURN_OLD,
-	    .key = slice_of_string("k")};
-	struct batch_builder builder = {0};
-
-	for (unsigned i = 0; i < BATCH_COMMANDS_MAX; i++)
-		add_group(&builder, &increment);
-	CU_ASSERT_TRUE(batch_builder_is_answerable(&builder));
-	batch_builder_reset(&builder);
-	for (unsigned i = 0; i < 3; i++)
-		add_group(&builder, &get);
-	CU_ASSERT_TRUE(batch_builder_is_answerable(&builder));
-	add_group(&builder, &get);
-	CU_ASSERT_FALSE(batch_builder_is_answerable(&builder));
-	batch_builder_deinit(&builder);
-}
-
-static void
 the_rest_of_a_batch_makes_a_batch(void)
 {
 	struct batch_builder builder = {0};
@@ -765,7 +743,6 @@ main(int argc, char **argv)
 	    SUITE_CASE(sizes_at_the_limits_are_taken_and_beyond_refused),
 	    SUITE_CASE(range_deletions_are_limited),
 	    SUITE_CASE(groups_behind_a_mark_are_dropped),
-	    SUITE_CASE(only_copied_values_can_fill_a_reply),
 	    SUITE_CASE(the_rest_of_a_batch_makes_a_batch),
 	};
 

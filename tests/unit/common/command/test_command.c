@@ -147,72 +147,12 @@ changes_that_make_no_sense_are_refused(void)
 	}
 }
 
-static void
-add_put(struct batch_builder *builder, const char *key, uint32_t flags)
-{
-	struct command put = {.op = COMMAND_PUT,
-	    .flags = flags,
-	    .key = slice_of_string(key),
-	    .value = slice_of_string(key)};
-
-	CU_ASSERT_TRUE_FATAL(batch_builder_add(builder, &put));
-}
-
-static bool
-finds(const struct batch_builder *builder, const char *key)
-{
-	struct command command;
-
-	return batch_builder_find(builder, 0, slice_of_string(key), &command) &&
-	    slice_equal(command.value, slice_of_string(key));
-}
-
-/* A write is found only if it certainly holds after the batch. */
-static void
-recent_plain_writes_are_found(void)
-{
-	static const struct command all = {.op = COMMAND_DELETE_RANGE};
-	struct batch_builder builder = {0};
-	struct batch_mark mark;
-
-	add_put(&builder, "a", 0);
-	batch_builder_end_group(&builder);
-	add_put(&builder, "b", COMMAND_IF_ABSENT);
-	batch_builder_end_group(&builder);
-	add_put(&builder, "c", 0);
-	add_put(&builder, "d", 0);
-	batch_builder_end_group(&builder);
-	CU_ASSERT_TRUE(finds(&builder, "a"));
-	CU_ASSERT_FALSE(finds(&builder, "b") || finds(&builder, "c") ||
-	    finds(&builder, "d") || finds(&builder, "e"));
-	mark = batch_builder_mark(&builder);
-	for (int i = 0; i < 20; i++) {
-		add_put(&builder, "x", 0);
-		batch_builder_end_group(&builder);
-	}
-	CU_ASSERT_TRUE(finds(&builder, "x"));
-	CU_ASSERT_FALSE(finds(&builder, "a"));
-	/* Overwritten entries are forgotten. */
-	batch_builder_rewind(&builder, &mark);
-	CU_ASSERT_FALSE(finds(&builder, "x") || finds(&builder, "a"));
-	add_put(&builder, "a", 0);
-	batch_builder_end_group(&builder);
-	add_put(&builder, "y", 0);
-	batch_builder_end_group(&builder);
-	CU_ASSERT_TRUE(finds(&builder, "y"));
-	CU_ASSERT_TRUE_FATAL(batch_builder_add(&builder, &all));
-	batch_builder_end_group(&builder);
-	CU_ASSERT_FALSE(finds(&builder, "y"));
-	batch_builder_deinit(&builder);
-}
-
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(newer_operations_have_their_golden_bytes),
 	    SUITE_CASE(changes_that_make_no_sense_are_refused),
-	    SUITE_CASE(recent_plain_writes_are_found),
 	};
 
 	return suite_run("command", cases, SUITE_COUNT(cases), argc, argv);

@@ -1,0 +1,381 @@
+#include "frontend/core/session/queued_reads.h"
+
+#include <string.h>
+
+#include "common/base/arithmetic.h"
+#include "common/base/mem.h"
+#include "common/base/text.h"
+#include "common/codec/append.h"
+#include "common/lsm/view/view_history.h"
+#include "common/lsm/view/view_reader.h"
+#include "common/shard/slot_table.h"
+#include "frontend/core/session/reply_source.h"
+#include "frontend/core/session/session_memory.h"
+#include "frontend/core/session/session_private.h"
+#include "frontend/core/session/session_reads.h"
+#include "frontend/core/store/write_status.h"
+#include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
+
+/* A flush may wait this long for the history to advance. */
+#define ADVANCE_MS 10
+
+/* A second run of a larger read would take about as long as a sync. */
+#define QUEUED_REQUEST_BYTES_MAX (64U << 10U)
+#define QUEUED_REPLY_BYTES_MAX (256U << 10U)
+
+/* The replies of one session that a single batch may cause. */
+#define EXPECTED_BYTES_MAX (4U << 20U)
+
+/* By how much the replies of one turn may exceed those of their trials. */
+#define EXCESS_BYTES_MAX (4U << 20U)
+
+struct queued_reads {
+	struct front *front;
+	struct view_history *history; /* NULL while the timer is stopped */
+	struct loop_timer *timer;
+	size_t count; /* of all sessions */
+	bool is_used; /* since the timer last fired */
+	uint64_t oldest; /* no queued read had its trial at an older state */
+	uint64_t turn_ns;
+	size_t excess_bytes; /* in that turn */
+};
+
+/* Precedes each request in `replies` of struct pending_writes. */
+struct trial {
+	uint64_t sequence;
+	uint64_t time_ms;
+	uint32_t reply_bytes;
+	bool is_local; /* it reads no data, as PING and PUBLISH */
+};
+
+/* A read that runs when its client has taken the earlier replies. */
+struct late_read {
+	struct reply_source source; /* first */
+	struct buffer request;
+};
+
+static void
+refresh(struct front *front)
+{
+	struct error ignored;
+
+	front->is_fresh = false;
+	(void)!front_refresh(front, &ignored);
+}
+
+static void
+on_timer(void *context)
+{
+	struct queued_reads *reads = context;
+
+	if (reads->count == 0 && !reads->is_used) {
+		view_history_close(reads->history);
+		reads->history = NULL;
+		return;
+	}
+	reads->is_used = false;
+	refresh(reads->front);
+	view_history_advance(reads->history, reads->oldest);
+	loop_timer_start(reads->timer, ADVANCE_MS);
+}
+
+struct queued_reads *
+queued_reads_create(struct front *front)
+{
+	struct queued_reads *reads = mem_new(sizeof(*reads));
+
+	reads->front = front;
+	reads->timer = loop_timer_create(front->loop, on_timer, reads);
+	return reads;
+}
+
+void
+queued_reads_close(struct queued_reads *reads)
+{
+	if (reads == NULL)
+		return;
+	view_history_close(reads->history);
+	loop_timer_close(reads->timer);
+	mem_free(reads);
+}
+
+/* Queueing */
+
+/* Keeps all states from the reader's on, until the read has its reply. */
+static void
+retain_history(struct queued_reads *reads)
+{
+	struct view_reader *reader = reads->front->reader;
+
+	reads->is_used = true;
+	if (reads->count++ == 0)
+		reads->oldest = view_reader_sequence(reader);
+	if (reads->history != NULL) {
+		view_history_extend(reads->history);
+		return;
+	}
+	reads->history = view_history_create(reader);
+	loop_timer_start(reads->timer, ADVANCE_MS);
+}
+
+/*
+ * Returns true if a wait would make a later write miss the open batch. That
+ * batch leaves only after the results of the earlier ones have arrived.
+ */
+static bool
+holds_up_write(struct session *session, const struct request *request)
+{
+	struct slice rest = text_behind(request->input, request->size);
+	uint64_t end = stream_received_bytes(session->stream) - rest.size;
+	size_t offset;
+
+	if (pending_writes_newest(&session->writes)->batch !=
+	    write_client_next(session->front->write_client))
+		return false;
+	if (session->next_write >= end)
+		return true;
+	if (!session->protocol->queued_reads->find_write(
+		session, rest, &offset))
+		return false;
+	session->next_write = end + offset;
+	return true;
+}
+
+static bool
+has_room(struct session *session, const struct request *request)
+{
+	struct front *front = session->front;
+	/* An EXEC has the commands that the session has kept. */
+	size_t size = request->size + session->kept_bytes;
+
+	/* On a short disk each marker would need a batch, and so a sync. */
+	return size <= QUEUED_REQUEST_BYTES_MAX &&
+	    pending_writes_has_room(&session->writes, size) &&
+	    session->writes.count < SESSION_WRITES_MAX &&
+	    session->replies.old_bytes < EXPECTED_BYTES_MAX &&
+	    write_client_has_room(front->write_client) &&
+	    !write_status_is_short(
+		front->write_status, loop_now_ms(front->loop));
+}
+
+/*
+ * The commit of the marker would do for any consistency level. But if the
+ * marker is refused, the read falls back on the state of its trial.
+ */
+static bool
+may_read(struct session *session, const struct request *request)
+{
+	struct front *front = session->front;
+	const struct slot_table *slots;
+	struct error ignored;
+
+	if (request->class == REQUEST_LOCAL)
+		return front_refresh(front, &ignored) == STATUS_OK;
+	if (session_may_read(session, request, &ignored) != READ_GOES)
+		return false;
+	/* A move may release the read's slot before the marker is applied. */
+	slots = view_reader_slots(front->reader);
+	return slots == NULL || !slot_table_has(slots, SLOTS_EXPORTING);
+}
+
+static bool
+passes_trial(struct session *session, struct request *request)
+{
+	struct front *front = session->front;
+	bool passes;
+
+	session->is_in_trial = true;
+	passes = session->protocol->queued_reads->try_out(session, request);
+	session->is_in_trial = false;
+	front->tally.lookups.totals = request->lookups;
+	/* A refresh during the trial, as for its rights, may have failed. */
+	return passes && buffer_size(request->out) <= QUEUED_REPLY_BYTES_MAX &&
+	    view_reader_describe(front->reader) != NULL;
+}
+
+/* The marker is in the open batch, and `request->out` has the trial's reply. */
+static void
+enqueue(struct session *session, struct request *request)
+{
+	struct front *front = session->front;
+	struct pending_write *marker = &request->write;
+	const struct trial trial = {
+	    .sequence = view_reader_sequence(front->reader),
+	    .time_ms = view_reader_now_ms(front->reader),
+	    .reply_bytes = (uint32_t)buffer_size(request->out),
+	    .is_local = request->class == REQUEST_LOCAL,
+	};
+
+	retain_history(front->queued_reads);
+	*marker = (struct pending_write){
+	    .arrived_ns = session_arrival_ns(session),
+	    .operation = (uint8_t)request->operation,
+	    .is_marker = true,
+	    .batch = write_client_next(front->write_client),
+	};
+	if (front->trace != NULL)
+		marker->is_traced = trace_written(session, request, false);
+	buffer_clear(request->out, SIZE_MAX);
+	buffer_append(request->out, &trial, sizeof(trial));
+	session->protocol->queued_reads->encode(session, request, request->out);
+	sized_append(&session->writes.replies, buffer_slice(request->out));
+	pending_writes_push(&session->writes, marker);
+}
+
+enum queueing
+queued_reads_offer(struct session *session, struct request *request)
+{
+	const struct queued_read_protocol *protocol =
+	    session->protocol->queued_reads;
+
+	if (protocol == NULL ||
+	    pending_writes_newest(&session->writes)->is_submitted ||
+	    !protocol->is_eligible(session))
+		return QUEUEING_REFUSED;
+	if (!holds_up_write(session, request))
+		return QUEUEING_NOT_YET;
+	if (!has_room(session, request) || !may_read(session, request))
+		return QUEUEING_REFUSED;
+	if (!passes_trial(session, request))
+		return QUEUEING_FAILED_TRIAL;
+	if (!session_expects(session, buffer_size(request->out)) ||
+	    !write_submit_barrier(
+		session->front->write_client, &session->marker_waiter))
+		return QUEUEING_REFUSED;
+	enqueue(session, request);
+	return QUEUEING_DONE;
+}
+
+/* Replying */
+
+/* Its trial has brought the data into memory, so a miss may block. */
+static void
+run(struct session *session, const struct queued_read *read)
+{
+	struct front *front = session->front;
+
+	cold_reads_let_wait(front->cold, true);
+	if (read->reader != NULL)
+		cold_reads_share(front->cold, read->reader);
+	snapshots_set_origin(front->snapshots, read->reader);
+	session->protocol->queued_reads->run(session, read);
+	snapshots_set_origin(front->snapshots, front->reader);
+	cold_reads_let_wait(front->cold, false);
+}
+
+static enum status
+run_late(struct reply_source *source, struct buffer *out, bool *is_end,
+    struct error *err)
+{
+	const struct late_read *late = (struct late_read *)source;
+	const struct queued_read read = {
+	    .request = buffer_slice(&late->request),
+	    .reader = source->snapshot.reader,
+	    .out = out};
+
+	run(source->session, &read);
+	*is_end = true;
+	return STATUS_OK;
+}
+
+static void
+free_late(struct reply_source *source)
+{
+	struct late_read *late = (struct late_read *)source;
+
+	buffer_deinit(&late->request);
+	mem_free(late);
+}
+
+static void
+postpone(struct session *session, const struct queued_read *read)
+{
+	struct front *front = session->front;
+	struct late_read *late = mem_new(sizeof(*late));
+
+	snapshots_set_origin(front->snapshots, read->reader);
+	reply_source_init(&late->source, session, 0, SLICE_EMPTY);
+	snapshots_set_origin(front->snapshots, front->reader);
+	buffer_append_slice(&late->request, read->request);
+	late->source.step = run_late;
+	late->source.free = free_late;
+	late->source.stream.memory_bytes =
+	    sizeof(*late) + SNAPSHOT_BYTES + late->request.capacity;
+	reply_source_send(&late->source, buffer_size(read->out));
+}
+
+/*
+ * One write may enlarge a value that a thousand queued reads return. Only the
+ * replies of their trials have memory, so the rest wait for their clients.
+ */
+static void
+run_within_memory(struct session *session, const struct queued_read *read,
+    const struct trial *trial)
+{
+	struct queued_reads *reads = session->front->queued_reads;
+	uint64_t now_ns = loop_now_ns(session->front->loop);
+	size_t expected = buffer_size(read->out) + trial->reply_bytes;
+
+	if (reads->turn_ns != now_ns)
+		reads->excess_bytes = 0;
+	reads->turn_ns = now_ns;
+	if (reads->excess_bytes > EXCESS_BYTES_MAX && read->reader != NULL) {
+		postpone(session, read);
+		return;
+	}
+	run(session, read);
+	reads->excess_bytes += u64_excess(buffer_size(read->out), expected);
+}
+
+/*
+ * Returns a reader at the marker, or NULL. A marker that was refused, or whose
+ * outcome is unknown, stands for a state that has the session's acknowledged
+ * writes and none of its later ones.
+ */
+static struct view_reader *
+find_state(struct queued_reads *reads, const struct trial *trial,
+    const struct write_result *result)
+{
+	struct front *front = reads->front;
+	uint64_t sequence = result->outcome == WRITE_EVALUATED
+	    ? result->group.sequence
+	    : u64_max(trial->sequence,
+		  write_client_answered_sequence(front->write_client));
+
+	if (view_reader_sequence(front->reader) < sequence)
+		refresh(front);
+	view_history_extend(reads->history);
+	return view_history_read_at(reads->history, sequence, trial->time_ms);
+}
+
+void
+queued_reads_reply(struct session *session, const struct pending_write *marker,
+    const struct write_result *result, struct buffer *out)
+{
+	static const struct error lost = {.code = STATUS_BUSY,
+	    .text = "not read: this node fell too far behind the writes that "
+		    "follow the read"};
+	const struct queued_read_protocol *protocol =
+	    session->protocol->queued_reads;
+	struct queued_reads *reads = session->front->queued_reads;
+	struct slice bytes = pending_writes_take_bytes(&session->writes);
+	struct queued_read read = {.failure = &lost, .out = out};
+	struct trial trial;
+
+	memcpy(&trial, bytes.data, sizeof(trial));
+	read.request = text_behind(bytes, sizeof(trial));
+	/* A PUBLISH takes effect even if its client has gone. */
+	if (trial.is_local) {
+		read.reader = session->front->reader;
+		run(session, &read);
+	} else if (session->stream != NULL) {
+		read.reader = find_state(reads, &trial, result);
+		run_within_memory(session, &read, &trial);
+	}
+	if (protocol->on_reply != NULL)
+		protocol->on_reply(session, marker);
+	/* The markers of all sessions get their results in order. */
+	reads->oldest = trial.sequence;
+	reads->count--;
+}
