@@ -96,6 +96,8 @@ struct stream {
 	struct buffer sealed; /* output on its way out */
 	bool has_begun; /* the first byte has told */
 	bool is_ready;
+	bool awaits_handshake; /* it is in the net's `handshakes` */
+	TAILQ_ENTRY(stream) handshake_link;
 	bool has_finished; /* the last words are said */
 	enum stream_phase phase_before; /* it was ready */
 	size_t output_limit; /* for this turn */
@@ -137,6 +139,9 @@ struct net {
 	struct loop_timer *sweep_timer;
 	struct stream_list held; /* with held output, oldest first */
 	struct loop_timer *hold_timer;
+	struct stream_list handshakes;
+	struct loop_timer *handshake_timer;
+	uint64_t handshake_turn_ns; /* of the last one that was not queued */
 	uint8_t *read_bytes; /* NET_READ_BYTES, shared by all streams */
 	struct buffer plain; /* what they say, shared like it */
 	/* Warm memory for the next outputs. */
@@ -162,6 +167,17 @@ void stream_work(struct stream *stream);
 
 /* Ends the stream if it has been silent for too long. */
 void stream_sweep(struct stream *stream, uint64_t now_ms);
+
+/* Reads from the socket, and calls on_data. May free the stream. */
+void stream_receive(struct stream *stream);
+
+/*
+ * For a readable stream that is not known to be ready for plaintext. Returns
+ * true if it was queued, and is read later.
+ */
+bool handshake_must_wait(struct stream *stream);
+void handshake_dequeue(struct stream *stream);
+void handshake_on_timer(void *context);
 
 /* Returns true if held output still waits. Otherwise releases it. */
 bool hold_continues(struct stream *stream);

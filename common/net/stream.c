@@ -102,7 +102,8 @@ interest_update(struct stream *stream)
 	unsigned interest = 0;
 
 	if (stream->state == STREAM_OPEN && !stream->is_unwatched &&
-	    !stream->is_blocked && !stream->has_ended)
+	    !stream->is_blocked && !stream->has_ended &&
+	    !stream->awaits_handshake)
 		interest |= LOOP_READ;
 	if (stream->state == STREAM_LINGERING)
 		interest |= LOOP_READ;
@@ -136,6 +137,7 @@ stream_free(struct stream *stream)
 	struct net *net = stream->net;
 
 	hold_release(stream);
+	handshake_dequeue(stream);
 	sources_close(stream);
 	if (stream->handlers->on_closed != NULL)
 		stream->handlers->on_closed(
@@ -254,7 +256,7 @@ linger_read(struct stream *stream)
 		stream_end(stream, STREAM_END_OURS);
 }
 
-static void
+void
 stream_receive(struct stream *stream)
 {
 	struct buffer *kept = &stream->kept;
@@ -327,7 +329,11 @@ on_ready(void *context, unsigned ready)
 		interest_update(stream);
 		return;
 	}
-	stream_receive(stream);
+	if (UNLIKELY(stream->net->options.cipher != NULL) &&
+	    !stream->is_ready && handshake_must_wait(stream))
+		interest_update(stream);
+	else
+		stream_receive(stream);
 }
 
 /* Hands the memory of sent output to whoever needs some next. */

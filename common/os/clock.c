@@ -26,3 +26,12 @@ system_monotonic_ns(const struct clock *clock)
 }
 
 const struct clock clock_system = {system_wall_ms, system_monotonic_ns};
+
+uint64_t
+clock_thread_cpu_ns(void)
+{
+	struct timespec used = {0};
+
+	(void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+	return (uint64_t)used.tv_sec * 1000000000 + (uint64_t)used.tv_nsec;
+}

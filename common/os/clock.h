@@ -21,6 +21,9 @@ struct clock {
 /* The clock of the operating system. */
 extern const struct clock clock_system;
 
+/* Returns the CPU time of the calling thread, by a system call. */
+uint64_t clock_thread_cpu_ns(void);
+
 static inline uint64_t
 clock_wall_ms(const struct clock *clock)
 {

@@ -365,6 +365,7 @@ front_open(struct worker *worker, const struct front_role *role,
 	front_memory_open(front);
 	TAILQ_INIT(&front->sessions);
 	TAILQ_INIT(&front->busy);
+	TAILQ_INIT(&front->yielded);
 	front->busy_timer =
 	    loop_timer_create(front->loop, session_on_busy, front);
 	front->tick = loop_timer_create(front->loop, on_tick, front);

@@ -23,7 +23,7 @@ $(call library,frontend/core,\
     session/session_accept.c session/session_limits.c session/session_memory.c \
     session/queued_reads.c session/session_reads.c \
     session/session_requests.c session/session_results.c \
-    session/session_stop.c session/trace.c \
+    session/session_stop.c session/session_turns.c session/trace.c \
     session/drain_credit.c session/job_print.c session/pop_ledger.c \
     session/session_shortage.c session/write_quota.c \
     store/buckets.c store/cold_reads.c store/entity_tags.c \

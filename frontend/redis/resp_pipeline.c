@@ -7,14 +7,22 @@ void
 resp_pipeline_count(struct resp *resp, struct request *request)
 {
 	struct resp_server *server = resp->tcp->resp;
-	uint32_t batch = write_client_next(resp->tcp->front->write_client);
+	const struct write_client *client = resp->tcp->front->write_client;
+	uint32_t batch = write_client_next(client);
+	size_t count = resp->queued_arguments + resp->call.count;
 
 	if (batch != server->counted_batch)
 		server->batch_arguments = 0;
 	server->counted_batch = batch;
-	server->batch_arguments += resp->queued_arguments + resp->call.count;
+	server->batch_arguments += count;
+	if (write_client_has_answered(client, resp->counted_batch))
+		resp->pending_arguments = 0;
+	resp->counted_batch = batch;
+	resp->pending_arguments += count;
 	resp->queued_arguments = 0;
-	if (server->batch_arguments > PIPELINE_ARGUMENTS_MAX &&
+	if ((server->batch_arguments > PIPELINE_ARGUMENTS_MAX ||
+		resp->pending_arguments >
+		    2 * (size_t)write_client_share(client)) &&
 	    !request->is_last)
 		request->is_last = request->is_pause = true;
 }

@@ -3,7 +3,8 @@
  *
  * The time that storaged needs for a batch depends on its elements, not on its
  * bytes or commands. A bulk load of ZADDs with many members would otherwise
- * make a batch that outlasts `limits.park_timeout`, for all writers.
+ * make a batch that outlasts `limits.park_timeout`, for all writers. One client may
+ * have two arguments pending for each write of its share (write_client.h).
  */
 #ifndef FRONTEND_REDIS_RESP_PIPELINE_H
 #define FRONTEND_REDIS_RESP_PIPELINE_H
@@ -12,7 +13,7 @@
 
 #define PIPELINE_ARGUMENTS_MAX 65536u
 
-/* Commands with at most this many are limited by SESSION_WRITES_MAX alone. */
+/* Commands with at most this many are limited only by their number. */
 #define PIPELINE_ARGUMENTS_FEW 5u
 
 /* The weight of a range removal, which may remove thousands of elements. */

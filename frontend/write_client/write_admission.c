@@ -10,6 +10,12 @@ write_client_set_wait(struct write_client *client, uint64_t wait_ms)
 	client->options.wait_ms = wait_ms;
 }
 
+void
+write_client_await_room(struct write_client *client)
+{
+	client->lacks_room = true;
+}
+
 bool
 client_owes_results(const struct write_client *client)
 {

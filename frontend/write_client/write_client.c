@@ -256,6 +256,7 @@ registration_send(struct write_client *client)
 	struct batch_origin origin = {0};
 
 	memcpy(origin.writer, client->writer, WRITER_ID_BYTES);
+	client_note_sent(client, 0, clock_monotonic_ns(&clock_system));
 	client_move(client, CLIENT_JOINING);
 	ipc_client_send(
 	    client->ipc, IPC_WRITE, batch_builder_finish(&builder, &origin, 0));
@@ -281,6 +282,7 @@ batch_send(struct write_client *client, struct write_batch *batch)
 	batch->is_in_doubt = true;
 	gather_sent(&client->gather, batch->group_count,
 	    clock_monotonic_ns(&clock_system));
+	client_note_sent(client, batch->size_bytes, client->gather.sent_ns);
 	client_move(client, CLIENT_SENDING);
 	ipc_client_send(client->ipc, IPC_WRITE,
 	    batch_builder_finish(&batch->builder, &origin, 0));
@@ -732,13 +734,14 @@ on_reply(void *context, enum status status, struct slice payload)
 {
 	struct write_client *client = context;
 	const struct write_batch *next;
-	uint64_t now_ns;
+	uint64_t now_ns = clock_monotonic_ns(&clock_system);
 
+	if (status == STATUS_OK)
+		client_note_applied(client, now_ns);
 	if (client->state == CLIENT_JOINING) {
 		on_registration_reply(client, status, payload);
 		return;
 	}
-	now_ns = clock_monotonic_ns(&clock_system);
 	metrics_observe(
 	    METRIC_GATE_ROUND_SECONDS, 0, 0, now_ns - client->gather.sent_ns);
 	on_batch_reply(client, status, payload);

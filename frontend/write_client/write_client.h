@@ -145,6 +145,19 @@ bool write_client_has_room(struct write_client *client);
  */
 bool write_client_admit_step(struct write_client *client);
 
+/* Causes an on_room after a batch has its results, once there is room. */
+void write_client_await_room(struct write_client *client);
+
+/* Returns about how long a small batch takes: a sync, or a commit by a quorum. */
+uint64_t write_client_commit_ns(const struct write_client *client);
+
+/*
+ * Returns how many writes one connection may have pending. Other writers wait
+ * for those, so the share exceeds the minimum only where commits are slow.
+ */
+#define WRITE_SHARE_MIN 4096U
+uint32_t write_client_share(const struct write_client *client);
+
 /* While this is on, write_client_begin() does not fail with BUSY. */
 void write_client_allow_excess(struct write_client *client, bool allows);
 

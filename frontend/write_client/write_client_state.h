@@ -48,6 +48,8 @@ struct write_client {
 	struct loop_timer *hold;
 	struct gather gather;
 	struct loop_timer *gathered; /* the next batch has waited long enough */
+	uint64_t commit_ns; /* 0: not measured yet */
+	uint64_t small_sent_ns; /* 0 if the message in flight is large */
 	size_t waiting_bytes;
 	bool allows_excess;
 	bool lacks_room; /* reported to the owner */
@@ -64,5 +66,10 @@ struct write_client {
 
 /* Returns true if a batch of this client, not of its sibling, is unreported. */
 bool client_owes_results(const struct write_client *client);
+
+/* Call when a message is sent, and when the sink has applied it. */
+void
+client_note_sent(struct write_client *client, size_t size, uint64_t now_ns);
+void client_note_applied(struct write_client *client, uint64_t now_ns);
 
 #endif

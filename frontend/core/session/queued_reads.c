@@ -152,7 +152,7 @@ has_room(struct session *session, const struct request *request)
 	/* On a short disk each marker would need a batch, and so a sync. */
 	return size <= QUEUED_REQUEST_BYTES_MAX &&
 	    pending_writes_has_room(&session->writes, size) &&
-	    session->writes.count < SESSION_WRITES_MAX &&
+	    session->writes.count < write_client_share(front->write_client) &&
 	    session->replies.old_bytes < EXPECTED_BYTES_MAX &&
 	    write_client_has_room(front->write_client) &&
 	    !write_status_is_short(

@@ -7,6 +7,7 @@
 #include "common/base/memory_budget.h"
 #include "common/net/stream_shared.h"
 #include "frontend/core/session/session_private.h"
+#include "frontend/core/session/session_turns.h"
 
 /* The queued events are counted again after this many new bytes. */
 #define EVENTS_CHECK_BYTES (1u << 20)
@@ -82,6 +83,7 @@ session_on_room(void *context)
 	struct session *session;
 	size_t count = 0;
 
+	session_resume_yielded(front);
 	if (!front->needs_room)
 		return;
 	front->needs_room = false;

@@ -34,7 +34,7 @@
  * Ownership  A session is the front's, and what protocol->open() returned is
  *            the session's.
  * Threads    All on the loop's thread.
- * Limits     SESSION_WRITES_MAX, SESSION_OLD_BYTES_MAX,
+ * Limits     write_client_share(), SESSION_OLD_BYTES_MAX,
  *            SESSION_EVENTS_BYTES_MAX; those of session_memory.h.
  */
 #ifndef FRONTEND_CORE_SESSION_SESSION_H
@@ -57,9 +57,7 @@
 #include "frontend/core/store/reads.h"
 #include "frontend/core/worker/request.h"
 
-/* Writes of one session whose results are due. */
-#define SESSION_WRITES_MAX (1u << 16)
-/* The old values that they return may come to so much, or be just one's. */
+/* The old values that its pending writes return may come to so much, or be just one's. */
 #define SESSION_OLD_BYTES_MAX (64u << 20)
 /* What may wait for a client that does not read, before no event is added. */
 #define SESSION_EVENTS_BYTES_MAX (16u << 20)
@@ -236,6 +234,7 @@ struct session {
 	enum session_state rest; /* where it returns to: OPEN or LISTENING */
 	bool is_admitted;
 	bool is_paused; /* CLIENT PAUSE holds its request */
+	bool has_yielded; /* session_turns.h */
 	bool has_ended; /* the client sends no more */
 	/* The protocol has the beginning of a request, taken off the input. */
 	bool has_part;
@@ -283,7 +282,7 @@ struct session {
 	uint64_t replay_end; /* session_replay(): an offset in the stream */
 	TAILQ_HEAD(traced_writes, traced_write) traced;
 	TAILQ_ENTRY(session) link;
-	TAILQ_ENTRY(session) busy_link;
+	TAILQ_ENTRY(session) busy_link; /* in `busy` or in `yielded` */
 };
 
 /*

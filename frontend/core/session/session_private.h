@@ -85,10 +85,19 @@ session_finish_idle(struct session *session)
 	stream_finish(session->stream);
 }
 
+static inline void
+session_end_yield(struct session *session)
+{
+	if (session->has_yielded)
+		TAILQ_REMOVE(&session->front->yielded, session, busy_link);
+	session->has_yielded = false;
+}
+
 /* Resumes the processing of buffered and new input. */
 static inline void
 session_resume(struct session *session)
 {
+	session_end_yield(session);
 	stream_resume(session->stream);
 	session_set_silence(session);
 	/* No on_data comes if there is no input. */

@@ -15,6 +15,7 @@
 #include "frontend/core/session/session_settling.h"
 #include "frontend/core/session/session_shortage.h"
 #include "frontend/core/session/session_stop.h"
+#include "frontend/core/session/session_turns.h"
 #include "frontend/core/session/trace.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/write_status.h"
@@ -401,8 +402,9 @@ run_write(struct session *session, struct request *request)
 	struct front *front = session->front;
 	struct error err;
 
-	if (UNLIKELY(session->writes.count >= SESSION_WRITES_MAX))
-		return session_hold(session, SESSION_WAITING);
+	if (UNLIKELY(session->writes.count >= WRITE_SHARE_MIN) &&
+	    session_yields_writes(session))
+		return false;
 	/* A closed write client will never have room, so do not wait for it. */
 	if (UNLIKELY(!write_client_has_room(front->write_client) &&
 		write_client_is_open(front->write_client)) &&
@@ -494,6 +496,16 @@ take_request(struct session *session)
 	return run_read(session, &request);
 }
 
+/* Like take_request(), for the request with this number in the slice. */
+static inline __attribute__((always_inline)) bool
+take_in_slice(
+    struct session *session, struct time_slice *slice, unsigned number)
+{
+	return take_request(session) &&
+	    (number % SLICE_CHECK_REQUESTS != 0 ||
+		!session_yields(session, slice));
+}
+
 /* The next run of a request that takes several. */
 static void
 run_again(struct session *session)
@@ -552,10 +564,11 @@ admit(struct session *session)
  * their latency with the wait. Returns false if no request may follow now.
  */
 static __attribute__((noinline)) bool
-take_delayed_requests(struct session *session)
+take_delayed_requests(struct session *session, struct time_slice *slice)
 {
 	struct stream *stream = session->stream;
 	bool continues = true;
+	unsigned count = 0;
 
 	/* The new input may have a write, which lets a waiting read be queued. */
 	if (session->state == SESSION_WAITING) {
@@ -565,7 +578,7 @@ take_delayed_requests(struct session *session)
 	while (continues && stream_takes(stream) &&
 	    stream_received_bytes(stream) - stream_input(stream).size <
 		session->delayed_end)
-		continues = take_request(session);
+		continues = take_in_slice(session, slice, ++count);
 	tally_flush(&session->front->tally, session->protocol->metric,
 	    session->delayed_ns);
 	if (session->state == session->rest)
@@ -591,6 +604,8 @@ on_data(struct stream *stream, void *context)
 {
 	struct session *session = context;
 	struct front *front = session->front;
+	struct time_slice slice = {0};
+	unsigned count = 0;
 
 	if (UNLIKELY(!session->is_admitted) &&
 	    (stream_input(stream).size == 0 || !admit(session)))
@@ -602,8 +617,9 @@ on_data(struct stream *stream, void *context)
 	if (UNLIKELY(front->passing >= FRONT_PREPARES_FIRST_BATCH))
 		take_unless_frozen(session);
 	else if (LIKELY(session->delayed_ns == 0) ||
-	    take_delayed_requests(session))
-		while (stream_takes(stream) && take_request(session))
+	    take_delayed_requests(session, &slice))
+		while (stream_takes(stream) &&
+		    take_in_slice(session, &slice, ++count))
 			continue;
 	/* A batch returns soon. A script or a blocking command may not. */
 	if (session->writes.count > 0 &&
@@ -639,6 +655,7 @@ on_closed(struct stream *stream, void *context, enum stream_end why)
 		    session->is_passed ? UINT64_MAX
 				       : stream_sent_bytes(stream));
 	session->stream = NULL;
+	session_end_yield(session);
 	session_set_paused(session, false);
 	session_limits_leave(session);
 	session_replies_release(session);
@@ -678,6 +695,7 @@ session_on_busy(void *context)
 	struct session *last = TAILQ_LAST(&front->busy, session_list);
 	struct session *session;
 
+	session_resume_yielded(front);
 	/* An unfinished request runs again in the next loop iteration. */
 	while ((session = TAILQ_FIRST(&front->busy)) != NULL) {
 		TAILQ_REMOVE(&front->busy, session, busy_link);

@@ -59,7 +59,7 @@ extern const struct stream_handlers session_handlers;
  */
 bool session_make_room(void *context);
 
-/* Runs each BUSY session once. */
+/* Runs each BUSY session once, and resumes those that have yielded. */
 void session_on_busy(void *context);
 
 /*

@@ -2,23 +2,14 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <sys/resource.h>
 
+#include "common/os/clock.h"
 #include "common/os/small_file.h"
-
-static uint64_t
-microseconds(struct timeval time)
-{
-	return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_usec;
-}
 
 uint64_t
 cpu_time_used_us(void)
 {
-	struct rusage usage = {0};
-
-	(void)getrusage(RUSAGE_THREAD, &usage);
-	return microseconds(usage.ru_utime) + microseconds(usage.ru_stime);
+	return clock_thread_cpu_ns() / 1000;
 }
 
 uint64_t

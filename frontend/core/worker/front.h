@@ -236,6 +236,7 @@ struct front {
 	/* For sessions. */
 	struct session_list sessions;
 	struct session_list busy; /* whose requests take several runs */
+	struct session_list yielded; /* session_turns.h */
 	struct loop_timer *busy_timer;
 	struct memory_quota requests; /* large ones */
 	struct memory_quota replies; /* that wait for their clients */

@@ -70,6 +70,8 @@ struct resp {
 	uint32_t rights; /* `changes` of its identity, before MULTI */
 	uint32_t queued; /* commands of a MULTI, so far */
 	size_t queued_arguments; /* that resp_pipeline.h has not counted */
+	size_t pending_arguments; /* that it has, up to this batch: */
+	uint32_t counted_batch;
 	/* For resp_server.h: */
 	struct resp_stat *stat; /* of the command at hand */
 	uint64_t spent_ns; /* on it, if it is timed */

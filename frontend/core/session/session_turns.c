@@ -1,0 +1,74 @@
+#include "frontend/core/session/session_turns.h"
+
+#include "common/os/clock.h"
+#include "frontend/core/session/session_private.h"
+#include "frontend/write_client/write_client.h"
+
+#define HALF_SLICE_NS 500000U
+
+/*
+ * The second half is CPU time, which takes a system call to read. Otherwise a
+ * worker that was preempted would split short pipelines over several syncs.
+ */
+static bool
+is_over(struct time_slice *slice)
+{
+	uint64_t now_ns = clock_monotonic_ns(&clock_system);
+	uint64_t cpu_ns;
+
+	if (slice->begun_ns == 0)
+		slice->begun_ns = now_ns;
+	if (now_ns - slice->begun_ns < HALF_SLICE_NS)
+		return false;
+	cpu_ns = clock_thread_cpu_ns();
+	slice->begun_ns = now_ns;
+	if (slice->begun_cpu_ns == 0)
+		slice->begun_cpu_ns = cpu_ns;
+	return cpu_ns - slice->begun_cpu_ns >= HALF_SLICE_NS * 9 / 10;
+}
+
+static void
+add_yielded(struct session *session)
+{
+	session->has_yielded = true;
+	TAILQ_INSERT_TAIL(&session->front->yielded, session, busy_link);
+}
+
+bool
+session_yields(struct session *session, struct time_slice *slice)
+{
+	struct front *front = session->front;
+
+	if (stream_input(session->stream).size == 0 || !is_over(slice) ||
+	    !stream_takes(session->stream))
+		return false;
+	(void)session_pause(session, SESSION_WAITING);
+	add_yielded(session);
+	if (!loop_timer_is_running(front->busy_timer))
+		loop_timer_start(front->busy_timer, 0);
+	return true;
+}
+
+bool
+session_yields_writes(struct session *session)
+{
+	struct write_client *client = session->front->write_client;
+
+	if (session->writes.count < write_client_share(client))
+		return false;
+	(void)session_hold(session, SESSION_WAITING);
+	add_yielded(session);
+	write_client_await_room(client);
+	return true;
+}
+
+void
+session_resume_yielded(struct front *front)
+{
+	struct session *session;
+
+	while ((session = TAILQ_FIRST(&front->yielded)) != NULL) {
+		session_move(session, session->rest);
+		session_resume(session);
+	}
+}

@@ -1,0 +1,36 @@
+/*
+ * session_turns - makes a session with a long pipeline yield to the others:
+ * after a time slice, and at its share of the pending writes.
+ *
+ * Threads  All on the loop's thread.
+ */
+#ifndef FRONTEND_CORE_SESSION_SESSION_TURNS_H
+#define FRONTEND_CORE_SESSION_SESSION_TURNS_H
+
+#include "frontend/core/session/session.h"
+
+/* A clock reading for each request would slow GET by several percent. */
+#define SLICE_CHECK_REQUESTS 8U
+
+/* One run over a session's input. Zeroed: it has just begun. */
+struct time_slice {
+	uint64_t begun_ns;
+	uint64_t begun_cpu_ns;
+};
+
+/*
+ * Call between requests. Returns true if the slice is over. The session then
+ * continues in the next turn of the loop.
+ */
+bool session_yields(struct session *session, struct time_slice *slice);
+
+/*
+ * Returns true if the session has its share of the pending writes. Its current
+ * request then runs again after the next batch.
+ */
+bool session_yields_writes(struct session *session);
+
+/* Resumes the sessions that have yielded. */
+void session_resume_yielded(struct front *front);
+
+#endif
