@@ -298,10 +298,17 @@ look_up(const struct frame_call *call, struct slice key, struct tcp_entry *out,
     bool *found, struct error *err)
 {
 	const struct tcp_store *store = call->store;
+	bool is_stat = UNLIKELY(call->request->opcode == FRAME_OPCODE_STAT);
+	enum status status;
 
-	if (store->ask(store->context, call->request->database, key, out, found,
-		err) != STATUS_OK)
-		return err->code;
+	if (is_stat)
+		tcp_store_skip_strings(store, true);
+	status = store->ask(
+	    store->context, call->request->database, key, out, found, err);
+	if (is_stat)
+		tcp_store_skip_strings(store, false);
+	if (status != STATUS_OK)
+		return status;
 	LOOKUPS_ADD(store->lookups, call->request->database,
 	    key_if_used(call->request, key), *found);
 	if (*found && UNLIKELY(out->type == VALUE_HASH) && call->tags != NULL)

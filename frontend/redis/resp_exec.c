@@ -118,6 +118,18 @@ refuse_exec(struct request *request, const struct error *err)
 
 /* The read route */
 
+/* A scan of all keys could evict its own pages, and start over forever. */
+bool
+resp_exec_is_repeatable(const struct resp *resp)
+{
+	const struct resp_transaction *transaction = resp->client.transaction;
+	const struct multi_facts *facts = resp_transaction_facts(transaction);
+
+	return !facts->writes && !facts->scans_keys &&
+	    !resp_transaction_has_local_commands(transaction) &&
+	    !resp_transaction_publishes(transaction);
+}
+
 struct owner_check {
 	const struct slot_table *table;
 	enum status status;
@@ -147,34 +159,53 @@ check_owner(struct resp *resp, struct error *err)
 	return check.status;
 }
 
+/* All commands run even after a miss, so that their disk reads overlap. */
 static enum answer
-run_read(struct resp *resp, struct request *request, struct multi_facts *facts)
+run_commands(struct resp *resp, struct request *request)
 {
 	struct resp_session *client = &resp->client;
-	struct cold_reads *cold = resp->tcp->front->cold;
-	enum answer answer = ANSWER_REPLIED;
+	enum status status = STATUS_OK;
 	bool holds = true;
 	struct error err;
 
-	if (!has_keys_in_memory(resp))
+	if (client->is_watching)
+		status = resp_watches_hold(
+		    client->watches, resp->call.store, &holds, &err);
+	if (status != STATUS_OK)
+		resp_exec_fail(&err, false, request->out);
+	else if (!holds)
+		resp_write_null_array(request->out, resp_protocol(&resp->call));
+	else
+		return resp_transaction_run(client->transaction, &resp->call);
+	return ANSWER_REPLIED;
+}
+
+static enum answer
+run_read(struct resp *resp, struct request *request, struct multi_facts *facts)
+{
+	struct cold_reads *cold = resp->tcp->front->cold;
+	enum answer answer;
+	struct error err;
+
+	/* Otherwise the commands find out themselves what they miss. */
+	if (!resp_exec_is_repeatable(resp) && !has_keys_in_memory(resp))
 		return ANSWER_WAITS;
 	if (check_owner(resp, &err) != STATUS_OK)
 		return refuse_exec(request, &err);
 	facts->stores_cursor = cursor_writer_would_store(resp);
 	if (multi_route_choose(facts).route != ROUTE_READ)
 		return ANSWER_WRITES;
-	/* The commands must not be retried, so any further disk read blocks. */
-	cold_reads_let_wait(cold, true);
-	if (client->is_watching &&
-	    resp_watches_hold(
-		client->watches, resp->call.store, &holds, &err) != STATUS_OK)
-		resp_exec_fail(&err, false, request->out);
-	else if (!holds)
-		resp_write_null_array(request->out, resp_protocol(&resp->call));
-	else
-		answer = resp_transaction_run(client->transaction, &resp->call);
-	cold_reads_let_wait(cold, false);
-	return answer;
+	if (!resp_exec_is_repeatable(resp)) {
+		cold_reads_let_wait(cold, true);
+		answer = run_commands(resp, request);
+		cold_reads_let_wait(cold, false);
+		return answer;
+	}
+	answer = run_commands(resp, request);
+	if (!cold_reads_miss(cold))
+		return answer;
+	resp_take_back(&resp->call, request->mark);
+	return ANSWER_WAITS;
 }
 
 /* The transaction route */

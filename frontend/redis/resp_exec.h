@@ -47,4 +47,7 @@ void resp_exec_end(struct resp *resp);
 void resp_exec_reply(struct resp *resp, const struct resp_pending *pending,
     const struct write_result *result, struct buffer *out);
 
+/* Returns true if the queued commands only read keys, and so can run again. */
+bool resp_exec_is_repeatable(const struct resp *resp);
+
 #endif

@@ -6,10 +6,10 @@
 #include "common/base/text.h"
 #include "common/codec/append.h"
 #include "frontend/redis/cluster/shard_route.h"
-#include "frontend/redis/commands/multi_route.h"
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/pubsub/resp_messages.h"
+#include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_route.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
@@ -26,18 +26,6 @@ struct header {
 	bool is_resp3;
 };
 
-static bool
-is_exec_eligible(const struct resp *resp)
-{
-	const struct resp_transaction *transaction = resp->client.transaction;
-	const struct multi_facts *facts = resp_transaction_facts(transaction);
-
-	return resp->is_in_multi && !resp->client.is_watching &&
-	    !facts->writes && !facts->scans_keys &&
-	    !resp_transaction_has_local_commands(transaction) &&
-	    !resp_transaction_publishes(transaction);
-}
-
 bool
 resp_queued_is_eligible(const struct session *session)
 {
@@ -47,7 +35,8 @@ resp_queued_is_eligible(const struct session *session)
 	if (resp->client.muting != RESP_SPEAKS)
 		return false;
 	if (resp->client.transaction != NULL)
-		return command->kind == KIND_EXEC && is_exec_eligible(resp);
+		return command->kind == KIND_EXEC && resp->is_in_multi &&
+		    !resp->client.is_watching && resp_exec_is_repeatable(resp);
 	if (!resp_is_for_scripts(command))
 		return false;
 	/* PING, ECHO, TIME, PUBLISH and a few more. */

@@ -62,6 +62,26 @@ touch_window(const struct lookup_call *call, uint64_t offset)
 	return true;
 }
 
+/* A large value has a checksum of its own, so its entry is verified without it. */
+static inline bool
+skips_value(const struct lookup_call *call)
+{
+	return UNLIKELY(block_value_is_large(call->out->value.size)) &&
+	    call->pin->skips_strings && !value_type_has_header(call->out->type);
+}
+
+static __attribute__((noinline)) enum status
+match_without_value(
+    const struct lookup_call *call, const uint8_t *bytes, struct error *err)
+{
+	if (table_reader_verify_head(call->reader, bytes, call->out, err) !=
+	    STATUS_OK)
+		return err->code;
+	call->out->value.data = NULL;
+	*call->found = LOOKUP_FOUND;
+	return STATUS_OK;
+}
+
 /* Compares and verifies the entry that was read from `bytes` in the mapping. */
 static inline enum status
 match_mapped(
@@ -73,6 +93,8 @@ match_mapped(
 
 	if (!slice_equal(out->key, call->key))
 		return table_reader_verify_head(call->reader, bytes, out, err);
+	if (skips_value(call))
+		return match_without_value(call, bytes, err);
 	copy = table_pin_room(call->pin, mapped.size);
 	memcpy(copy, mapped.data, mapped.size);
 	if (table_reader_verify_head(call->reader, bytes, out, err) !=
@@ -134,7 +156,7 @@ match_at_offset(
 		return error_set(
 		    err, STATUS_CORRUPT, "malformed entry at %" PRIu64, offset);
 	if (next > reader->entry_bytes && table_reader_crosses(offset, next) &&
-	    table_reader_is_due(reader) &&
+	    !skips_value(call) && table_reader_is_due(reader) &&
 	    table_reader_expect(reader, call->pin, offset, next, err) !=
 		STATUS_OK)
 		return err->code;

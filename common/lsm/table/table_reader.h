@@ -39,6 +39,8 @@ struct table_pin {
 	struct table_block *block; /* owned; may be NULL */
 	/* Borrowed: what is not in memory is added there; NULL: waited for. */
 	struct table_misses *misses;
+	/* A lookup may return only the size of a long string, and NULL data. */
+	bool skips_strings;
 };
 
 /*

@@ -247,6 +247,13 @@ view_reader_defer(struct view_reader *reader, struct table_misses *misses)
 }
 
 void
+view_reader_skip_strings(struct view_reader *reader, bool skips)
+{
+	if (reader->view != NULL)
+		reader->view->pin.skips_strings = skips;
+}
+
+void
 view_reader_prefetch(
     struct view_reader *reader, const struct slice *keys, size_t count)
 {

@@ -170,6 +170,9 @@ enum status view_reader_find_at(struct view_reader *reader, struct slice key,
 struct table_misses *
 view_reader_defer(struct view_reader *reader, struct table_misses *misses);
 
+/* While this is on, the value of a long string may have only its size. */
+void view_reader_skip_strings(struct view_reader *reader, bool skips);
+
 /*
  * Tells that these keys (VIEW_PREFETCH_MAX at a time) are about to be looked
  * up: several in one go then take about half the time. Changes nothing else.

@@ -65,6 +65,14 @@ reader_ask(void *context, unsigned database, struct slice key,
 }
 
 static void
+reader_skip_strings(void *context, bool skips)
+{
+	const struct key_reader *reader = context;
+
+	view_reader_skip_strings(reader->view, skips);
+}
+
+static void
 reader_prefetch(
     void *context, unsigned database, const struct slice *keys, size_t count)
 {
@@ -226,6 +234,7 @@ tcp_reader_store(struct key_reader *reader)
 	    .context = reader,
 	    .get = reader_get,
 	    .ask = reader_ask,
+	    .skip_strings = reader_skip_strings,
 	    .prefetch = reader_prefetch,
 	    .scan = reader_scan,
 	    .count = reader_count,

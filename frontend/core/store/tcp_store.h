@@ -63,6 +63,9 @@ struct tcp_store {
 	enum status (*ask)(void *context, unsigned database, struct slice key,
 	    struct tcp_entry *out, bool *found, struct error *err);
 
+	/* As view_reader_skip_strings(). NULL where that would save nothing. */
+	void (*skip_strings)(void *context, bool skips);
+
 	/*
 	 * Tells which keys are looked up next, at most TCP_PREFETCH_MAX, which
 	 * makes it quicker. Means nothing else; NULL where it is of no use.
@@ -128,6 +131,13 @@ tcp_store_has(
 
 	return store->ask(store->context, database, key, &entry, &found,
 		   &err) != STATUS_COLD;
+}
+
+static inline void
+tcp_store_skip_strings(const struct tcp_store *store, bool skips)
+{
+	if (store->skip_strings != NULL)
+		store->skip_strings(store->context, skips);
 }
 
 /* Returns NULL if the store has no slot table. */

@@ -75,6 +75,19 @@ resp_look_up(
 	return false;
 }
 
+/* Like resp_look_up(), for a command that needs no byte of a string. */
+static bool
+look_up_header(
+    struct resp_call *call, uint32_t index, struct tcp_entry *out, bool *found)
+{
+	bool is_read;
+
+	tcp_store_skip_strings(call->store, true);
+	is_read = resp_look_up(call, index, out, found);
+	tcp_store_skip_strings(call->store, false);
+	return is_read;
+}
+
 /*
  * A probe verifies the whole value. So a thousand edits of one large document
  * would read gigabytes here, and the later keys are assumed to be in memory.
@@ -144,8 +157,12 @@ enum answer
 resp_run_strlen(struct resp_call *call)
 {
 	struct resp_string string;
+	bool is_read;
 
-	if (!resp_string_measure(call, 1, &string))
+	tcp_store_skip_strings(call->store, true);
+	is_read = resp_string_measure(call, 1, &string);
+	tcp_store_skip_strings(call->store, false);
+	if (!is_read)
 		return resp_unread(call);
 	resp_write_integer(call->out, (int64_t)string.size);
 	return ANSWER_REPLIED;
@@ -157,7 +174,7 @@ resp_run_type(struct resp_call *call)
 	struct tcp_entry entry;
 	bool found;
 
-	if (!resp_look_up(call, 1, &entry, &found))
+	if (!look_up_header(call, 1, &entry, &found))
 		return resp_unread(call);
 	resp_write_simple(
 	    call->out, found ? value_type_name(entry.type) : "none");
@@ -176,7 +193,7 @@ resp_run_ttl(struct resp_call *call)
 	uint64_t ms;
 	bool found;
 
-	if (!resp_look_up(call, 1, &entry, &found))
+	if (!look_up_header(call, 1, &entry, &found))
 		return resp_unread(call);
 	ms = strstr(name, "ttl") != NULL ? entry.ttl_ms : entry.deadline_ms;
 	if (!found || ms == 0)
@@ -285,7 +302,7 @@ step_exists(struct resp_call *call)
 		bool found;
 
 		prepare(call, i, end);
-		if (!resp_look_up(call, i, &entry, &found))
+		if (!look_up_header(call, i, &entry, &found))
 			return resp_unread(call);
 		count += found;
 	}
