@@ -12,14 +12,10 @@
 #include "common/os/path.h"
 #include "common/os/random.h"
 #include "common/worker/settings.h"
-#include "frontend/core/session/identity.h"
 #include "frontend/core/store/write_status.h"
-#include "frontend/core/session/session_memory.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/commands/resp_results.h"
-#include "frontend/redis/commands/write_intent.h"
-#include "frontend/redis/script_client/script_commit.h"
-#include "frontend/redis/script_client/script_gate.h"
+#include "frontend/redis/script_client/script_client_private.h"
 #include "frontend/redis/server/resp_state.h"
 
 #define TICK_MS 50
@@ -54,50 +50,6 @@
 /* A script is failed after this many workers have died while they had it. */
 #define LOSSES_MAX 3
 
-/*
- *          a round is sent             one is slow
- *   IDLE -----------------> RUNNING -----------------> SLOW
- *     \________ its reply _____/____ its reply, or loss __/
- */
-enum runner_state {
-	RUNNER_IDLE,
-	RUNNER_RUNNING,
-	RUNNER_SLOW,
-};
-
-/* A worker that runs scripts. */
-struct runner {
-	struct script_client *client;
-	struct ipc_client *ipc;
-	char path[PATH_BYTES_MAX];
-	enum runner_state state;
-	uint64_t round;
-	uint64_t silence_end_ms;
-	struct script_calls calls; /* of its round; SLOW: the slow one */
-};
-
-struct script_client {
-	struct tcp_shared *tcp;
-	struct loop *loop;
-	struct runner *runners;
-	unsigned runner_count;
-	struct script_calls waiting;
-	struct script_call_pool pool;
-	struct script_commits commits;
-	uint64_t last_number; /* of a script */
-	uint64_t last_round;
-	struct script_gate gate;
-	uint64_t settled_ms; /* when a round last began with no commit due */
-	uint64_t contended_ms; /* until then scripts go to the leader */
-	struct loop_task work;
-	struct loop_timer *tick;
-	/* For awaits_input(): */
-	bool has_paused_session;
-	bool has_awaited_input;
-	struct loop_timer *next_turn;
-	struct buffer message;
-};
-
 static void work_run(void *context);
 static void on_tick(void *context);
 static void on_ready(void *context, uint64_t incarnation);
@@ -116,12 +68,8 @@ on_settled(void *context)
 	wake(context);
 }
 
-/*
- * Schedules the queued scripts, and starts the timer that checks their
- * timeouts.
- */
-static void
-await(struct script_client *client)
+void
+script_client_schedule(struct script_client *client)
 {
 	wake(client);
 	if (!loop_timer_is_running(client->tick))
@@ -139,7 +87,7 @@ requeue(void *context, struct script_calls *calls)
 		TAILQ_REMOVE(calls, call, link);
 		TAILQ_INSERT_HEAD(&client->waiting, call, link);
 	}
-	await(client);
+	script_client_schedule(client);
 }
 
 /* Start and end */
@@ -228,148 +176,6 @@ script_client_close(struct script_client *client)
 	buffer_deinit(&client->message);
 	mem_free(client->runners);
 	mem_free(client);
-}
-
-/* Submitting scripts */
-
-/* Adds the caller's ACL to the request, if the caller is restricted. */
-static enum status
-add_user(struct session *session, struct script_request *request,
-    struct buffer *memory, struct error *err)
-{
-	const struct user *known;
-	struct user rights;
-
-	if (!identity_is_limited(&session->identity))
-		return STATUS_OK;
-	known = identity_rights(&session->identity, err);
-	if (known == NULL)
-		return err->code;
-	rights = *known;
-	rights.secret_count = 0;
-	user_encode(&rights, memory);
-	request->is_limited = true;
-	request->user = buffer_slice(memory);
-	return STATUS_OK;
-}
-
-/* Returns NULL if the caller's ACL cannot be read. */
-static struct script_call *
-call_create(struct resp *resp, struct script_request *request,
-    const struct slice *arguments, struct error *err)
-{
-	struct script_call *call = NULL;
-	struct buffer user = {0};
-
-	if (add_user(resp->session, request, &user, err) == STATUS_OK &&
-	    script_call_check_size(request, arguments, err) == STATUS_OK)
-		call = script_call_new(
-		    &resp->tcp->scripts->pool, resp, request, arguments);
-	buffer_deinit(&user);
-	return call;
-}
-
-static void
-enqueue(struct script_client *client, struct script_call *call)
-{
-	struct resp_scripts *scripts = &call->resp->scripts;
-
-	call->number = ++client->last_number;
-	/* Keep the scripts of one session adjacent. */
-	if (scripts->last != NULL)
-		TAILQ_INSERT_AFTER(&client->waiting, scripts->last, call, link);
-	else
-		TAILQ_INSERT_TAIL(&client->waiting, call, link);
-	scripts->last = call;
-	await(client);
-}
-
-/* Whether the workers, which run the scripts of all, need not wait for them. */
-static bool
-has_keys(const struct resp *resp)
-{
-	struct error ignored;
-
-	return front_refresh(resp->tcp->front, &ignored) != STATUS_OK ||
-	    resp_have_keys(&resp->call);
-}
-
-static enum answer
-submit_call(struct resp *resp, struct script_request *request,
-    const struct slice *arguments, const struct batch_builder *system_writes)
-{
-	const struct resp_scripts *scripts = &resp->scripts;
-	uint32_t due = scripts->taken - scripts->answered;
-	struct script_call *call;
-	struct error err;
-
-	/* Writes in front come first, and scripts of which some were sent. */
-	if (due > 0 && scripts->last == NULL) {
-		resp->tcp->scripts->has_paused_session = true;
-		return ANSWER_WAITS;
-	}
-	if (resp->session->writes.count > due || !has_keys(resp) ||
-	    !session_claim_copy(resp->session))
-		return ANSWER_WAITS;
-	call = call_create(resp, request, arguments, &err);
-	if (call == NULL) {
-		if (resp->is_in_multi && err.code == STATUS_INVALID)
-			resp_exec_fail(&err, false, resp->call.out);
-		else
-			resp_read_fail(&err, resp->call.out);
-		return ANSWER_REPLIED;
-	}
-	call->system_writes = system_writes;
-	call->consistency = script_gate_consistency(
-	    resp, request->only_loads || write_intent_exists(&resp->call));
-	/*
-	 * An earlier release refuses a whole message for an extended request,
-	 * and a leader would commit without the system writes.
-	 */
-	call->runs_alone = request->is_extended || system_writes != NULL;
-	enqueue(resp->tcp->scripts, call);
-	*resp->call.pending = (struct resp_pending){.form = PENDING_SCRIPT};
-	return ANSWER_SUBMITTED;
-}
-
-enum answer
-script_client_submit(struct resp *resp, const struct script_request *script,
-    const struct slice *arguments)
-{
-	struct script_request request = *script;
-
-	request.database = resp->client.database;
-	request.is_resp3 = resp->client.is_resp3;
-	return submit_call(resp, &request, arguments, NULL);
-}
-
-enum answer
-script_client_submit_multi(struct resp *resp,
-    const struct script_request *multi,
-    const struct batch_builder *system_writes)
-{
-	struct script_request request = *multi;
-
-	return submit_call(resp, &request, NULL, system_writes);
-}
-
-bool
-script_client_resubmit_multi(struct resp *resp,
-    const struct script_request *multi,
-    const struct batch_builder *system_writes)
-{
-	struct script_request request = *multi;
-	struct error ignored;
-	struct script_call *call = call_create(resp, &request, NULL, &ignored);
-
-	if (call == NULL)
-		return false;
-	call->reply_number = resp->session->writes.oldest_reply;
-	call->system_writes = system_writes;
-	call->consistency = script_gate_consistency(resp, true);
-	call->runs_alone = true;
-	enqueue(resp->tcp->scripts, call);
-	return true;
 }
 
 /* Sending scripts to workers */
