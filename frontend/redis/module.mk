@@ -52,7 +52,8 @@ $(call library,frontend/redis,\
     script_client/resp_script.c script_client/script_call.c \
     script_client/script_client.c script_client/script_commit.c \
     script_client/script_admission.c script_client/script_gate.c \
-    script_client/script_submit.c \
+    script_client/script_submit.c script_client/script_turns.c \
+    script_client/worker_loads.c \
     script_client/script_stats.c script_client/script_system_writes.c \
     script_client/staging.c script_client/value_builder.c \
     resp_read_ahead.c \

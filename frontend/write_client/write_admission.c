@@ -1,6 +1,7 @@
 /* How long writes may wait, whether a step is admitted, and what is owed. */
 #include "frontend/write_client/write_client.h"
 
+#include "common/os/clock.h"
 #include "frontend/write_client/write_batch.h"
 #include "frontend/write_client/write_client_state.h"
 
@@ -8,6 +9,22 @@ void
 write_client_set_wait(struct write_client *client, uint64_t wait_ms)
 {
 	client->options.wait_ms = wait_ms;
+}
+
+void
+write_client_postpone(struct write_client *client, uint64_t most_ns)
+{
+	const struct write_batch *first = TAILQ_FIRST(&client->queue);
+
+	if (most_ns == 0 && client->postponed_ns != 0) {
+		client->postponed_ns = 0;
+		loop_defer(client->loop, &client->work);
+	} else if (most_ns > 0 && first != NULL && !first->is_closed &&
+	    first->place != client->postponed_place) {
+		client->postponed_place = first->place;
+		client->postponed_ns =
+		    clock_monotonic_ns(&clock_system) + most_ns;
+	}
 }
 
 void

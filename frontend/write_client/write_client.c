@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/command/limits.h"
@@ -292,10 +293,11 @@ batch_send(struct write_client *client, struct write_batch *batch)
 static bool
 gathers_more(struct write_client *client, const struct write_batch *first)
 {
+	uint64_t now_ns = clock_monotonic_ns(&clock_system);
 	uint64_t delay_ns = first->is_closed
 	    ? 0
-	    : gather_delay(&client->gather, first->group_count,
-		  clock_monotonic_ns(&clock_system));
+	    : u64_max(gather_delay(&client->gather, first->group_count, now_ns),
+		  u64_excess(client->postponed_ns, now_ns));
 
 	if (delay_ns == 0)
 		loop_timer_stop(client->gathered);

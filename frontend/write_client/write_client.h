@@ -145,6 +145,12 @@ bool write_client_has_room(struct write_client *client);
  */
 bool write_client_admit_step(struct write_client *client);
 
+/*
+ * Lets the open batch wait up to this long for a group that is about to come. 0
+ * ends the wait. A batch waits only once.
+ */
+void write_client_postpone(struct write_client *client, uint64_t most_ns);
+
 /* Causes an on_room after a batch has its results, once there is room. */
 void write_client_await_room(struct write_client *client);
 

@@ -48,6 +48,8 @@ struct write_client {
 	struct loop_timer *hold;
 	struct gather gather;
 	struct loop_timer *gathered; /* the next batch has waited long enough */
+	uint64_t postponed_ns; /* or until this time */
+	uint32_t postponed_place; /* of the last batch that was postponed */
 	uint64_t commit_ns; /* 0: not measured yet */
 	uint64_t small_sent_ns; /* 0 if the message in flight is large */
 	size_t waiting_bytes;

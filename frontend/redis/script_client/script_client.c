@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/ipc/damage_reporter.h"
@@ -9,6 +10,7 @@
 #include "common/ipc/message.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
+#include "common/os/clock.h"
 #include "common/os/path.h"
 #include "common/os/random.h"
 #include "common/worker/settings.h"
@@ -17,12 +19,19 @@
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/script_client/script_client_private.h"
 #include "frontend/redis/server/resp_state.h"
+#include "frontend/write_client/write_client.h"
 
 #define TICK_MS 50
 
+#define LOAD_MS 250U
+
+/* A batch waits for a round for at most this part of the time of a commit. */
+#define HOLD_DIVISOR 3U
+#define HOLD_NS_MAX 2000000U
+
 /*
- * A worker that is silent for this long is busy with a slow script of another
- * frontend. If the slow script were in our round, it would have reported that.
+ * A worker that is silent for this long hangs, or runs a slow script that no
+ * frontend has published. If that were in our round, it would have reported it.
  */
 #define SILENCE_MS 1000u
 /* A worker is also silent while it receives a large transaction. */
@@ -116,6 +125,8 @@ runners_open(struct script_client *client, const struct settings *settings)
 {
 	client->runner_count =
 	    (unsigned)settings_u64(settings, "script_workers");
+	worker_loads_init(
+	    &client->loads, settings_string(settings, "runtime_dir"));
 	client->runners =
 	    mem_new_array(client->runner_count + 1, sizeof(struct runner));
 	for (unsigned i = 0; i < client->runner_count; i++) {
@@ -174,6 +185,7 @@ script_client_close(struct script_client *client)
 	loop_timer_close(client->tick);
 	loop_timer_close(client->next_turn);
 	buffer_deinit(&client->message);
+	worker_loads_deinit(&client->loads);
 	mem_free(client->runners);
 	mem_free(client);
 }
@@ -205,20 +217,63 @@ fail_oldest(
 	script_calls_fail(&failed, err);
 }
 
-/* A worker that has nothing to do. */
+static unsigned
+runner_number(const struct runner *runner)
+{
+	return (unsigned)(runner - runner->client->runners);
+}
+
+static enum worker_load
+runner_load(const struct runner *runner)
+{
+	return worker_loads_get(&runner->client->loads, runner_number(runner),
+	    loop_now_ms(runner->client->loop));
+}
+
+/* Tells the other frontends about the runner's work, for a few ticks. */
+static void
+publish_load(const struct runner *runner)
+{
+	worker_loads_set(&runner->client->loads, runner_number(runner),
+	    runner->state == RUNNER_SLOW ? WORKER_HAS_SLOW_SCRIPT
+					 : WORKER_HAS_ROUND,
+	    loop_now_ms(runner->client->loop) + LOAD_MS);
+}
+
+/* Of the workers without work of this frontend, returns the least busy. */
 static struct runner *
 find_free(struct script_client *client)
 {
 	struct runner *found = NULL;
 
-	for (unsigned i = client->runner_count; i > 0; i--) {
-		struct runner *runner = &client->runners[i - 1];
+	for (unsigned i = 0; i < client->runner_count; i++) {
+		struct runner *runner = &client->runners[i];
 
 		if (runner->state == RUNNER_IDLE && runner->ipc != NULL &&
-		    ipc_client_is_ready(runner->ipc))
+		    ipc_client_is_ready(runner->ipc) &&
+		    (found == NULL || runner_load(runner) < runner_load(found)))
 			found = runner;
 	}
 	return found;
+}
+
+/* Moves the calls of the connections that had their share to the queue's end. */
+static void
+rotate(struct script_client *client)
+{
+	struct script_call *call = TAILQ_FIRST(&client->waiting);
+	struct script_calls served;
+	struct script_call *next;
+
+	TAILQ_INIT(&served);
+	for (; call != NULL; call = next) {
+		next = TAILQ_NEXT(call, link);
+		if (call->resp->scripts.full_round != client->last_round)
+			continue;
+		TAILQ_REMOVE(&client->waiting, call, link);
+		TAILQ_INSERT_TAIL(&served, call, link);
+	}
+	TAILQ_CONCAT(&client->waiting, &served, link);
 }
 
 /* Moves those that go now to `calls`; the message has their requests. */
@@ -229,6 +284,8 @@ gather(struct script_client *client, struct script_calls *calls,
 	struct buffer *message = &client->message;
 	struct script_call *call = TAILQ_FIRST(&client->waiting);
 	struct script_call *next;
+	uint32_t share =
+	    script_turns_share(&client->turns, loop_now_ms(client->loop));
 	uint32_t count = 0;
 	/*
 	 * Scripts that share keys are admitted or refused together, so a short
@@ -244,7 +301,8 @@ gather(struct script_client *client, struct script_calls *calls,
 	u64_append(message, ++client->last_round);
 	for (; call != NULL && count < SCRIPTS_MAX; call = next) {
 		next = TAILQ_NEXT(call, link);
-		if (!script_gate_admits(&client->gate, call, calls, selection))
+		if (call->resp->scripts.full_round == client->last_round ||
+		    !script_gate_admits(&client->gate, call, calls, selection))
 			continue;
 		if (count > 0 &&
 		    (call->runs_alone ||
@@ -258,10 +316,31 @@ gather(struct script_client *client, struct script_calls *calls,
 			call->resp->scripts.last = NULL;
 		buffer_append_slice(message, buffer_slice(&call->request));
 		count++;
+		if (call->runs_alone || is_short ||
+		    call->reply_number -
+			    call->resp->session->writes.oldest_reply + 1 >=
+			share)
+			call->resp->scripts.full_round = client->last_round;
 		if (call->runs_alone || is_short)
 			break;
 	}
+	rotate(client);
 	return count;
+}
+
+/*
+ * A round begins when the last commit ends, just as the next batch leaves. So
+ * its own commit would always miss a sync, unless that batch waits for it.
+ */
+static void
+hold_batch(struct script_client *client)
+{
+	struct write_client *writes = client->tcp->front->write_client;
+	uint64_t most_ns =
+	    u64_min(write_client_commit_ns(writes) / HOLD_DIVISOR, HOLD_NS_MAX);
+
+	if (client->last_round_ns < most_ns)
+		write_client_postpone(writes, most_ns);
 }
 
 static void
@@ -277,6 +356,9 @@ send_round(struct script_client *client, enum script_selection selection)
 		return;
 	runner->state = RUNNER_RUNNING;
 	runner->round = client->last_round;
+	runner->sent_ns = clock_monotonic_ns(&clock_system);
+	publish_load(runner);
+	hold_batch(client);
 	runner->silence_end_ms = loop_now_ms(client->loop) + SILENCE_MS +
 	    (buffer_size(&client->message) >> 20) * SILENCE_MS_PER_MIB;
 	ipc_client_send(
@@ -402,6 +484,12 @@ release(struct runner *runner, struct script_calls *calls)
 	TAILQ_FOREACH(call, calls, link)
 		if (call->resp->scripts.slow == call)
 			call->resp->scripts.slow = NULL;
+	worker_loads_set(
+	    &runner->client->loads, runner_number(runner), WORKER_HAS_ROUND, 0);
+	if (runner->state == RUNNER_SLOW)
+		worker_loads_set(&runner->client->loads, runner_number(runner),
+		    WORKER_HAS_SLOW_SCRIPT, 0);
+	write_client_postpone(runner->client->tcp->front->write_client, 0);
 	runner->state = RUNNER_IDLE;
 	wake(runner->client);
 }
@@ -431,6 +519,7 @@ await_slow(struct runner *runner, uint32_t number)
 	TAILQ_INSERT_TAIL(&runner->calls, slow, link);
 	slow->resp->scripts.slow = slow;
 	runner->state = RUNNER_SLOW;
+	publish_load(runner);
 	requeue(runner->client, &others);
 	u64_store(round, runner->round);
 	ipc_client_send(
@@ -447,6 +536,24 @@ report_damage(const struct script_client *client, struct slice refusals)
 	if (table != 0 && reporter != NULL &&
 	    !damage_reporter_is_busy(reporter))
 		damage_reporter_send(reporter, table);
+}
+
+/* Learns from a valid reply to `count` scripts how long they take. */
+static void
+measure_round(const struct runner *runner, struct slice reply, uint32_t count)
+{
+	struct script_client *client = runner->client;
+	struct script_result result;
+	uint32_t finished = 0;
+
+	for (; count > 0; count--) {
+		script_result_take(&reply, &result);
+		finished += result.outcome == SCRIPT_DONE;
+	}
+	client->last_round_ns =
+	    clock_monotonic_ns(&clock_system) - runner->sent_ns;
+	script_turns_note_round(&client->turns, finished, client->last_round_ns,
+	    write_client_commit_ns(client->tcp->front->write_client));
 }
 
 static void
@@ -475,6 +582,7 @@ on_reply(void *context, enum status status, struct slice payload)
 		error_set(&err, status, "%.*s", (int)payload.size,
 		    (const char *)payload.data);
 	if (status == STATUS_OK) {
+		measure_round(runner, payload, count);
 		report_damage(client, refusals);
 		script_commit(&client->commits, &calls, payload, refusals);
 	} else if (status == STATUS_NOT_FOUND) {
@@ -557,6 +665,18 @@ extend_for_backlogs(struct script_client *client, uint64_t now_ms)
 		wake(client);
 }
 
+/* Returns true if another worker would run the runner's round sooner. */
+static bool
+should_move(const struct runner *runner)
+{
+	const struct runner *other = find_free(runner->client);
+
+	if (other == NULL || runner_load(other) == WORKER_HAS_SLOW_SCRIPT)
+		return false;
+	return runner_load(runner) == WORKER_HAS_SLOW_SCRIPT ||
+	    loop_now_ms(runner->client->loop) >= runner->silence_end_ms;
+}
+
 static void
 on_tick(void *context)
 {
@@ -570,9 +690,9 @@ on_tick(void *context)
 		struct runner *runner = &client->runners[i];
 
 		is_idle &= runner->state == RUNNER_IDLE;
-		if (runner->state != RUNNER_RUNNING ||
-		    now_ms < runner->silence_end_ms ||
-		    find_free(client) == NULL)
+		if (runner->state != RUNNER_IDLE)
+			publish_load(runner);
+		if (runner->state != RUNNER_RUNNING || !should_move(runner))
 			continue;
 		release(runner, &calls);
 		requeue(client, &calls);

@@ -6,6 +6,8 @@
 #include "common/os/path.h"
 #include "frontend/redis/script_client/script_commit.h"
 #include "frontend/redis/script_client/script_gate.h"
+#include "frontend/redis/script_client/script_turns.h"
+#include "frontend/redis/script_client/worker_loads.h"
 
 /*
  *          a round is sent             one is slow
@@ -25,6 +27,7 @@ struct runner {
 	char path[PATH_BYTES_MAX];
 	enum runner_state state;
 	uint64_t round;
+	uint64_t sent_ns;
 	uint64_t silence_end_ms;
 	struct script_calls calls; /* of its round; SLOW: the slow one */
 };
@@ -39,6 +42,9 @@ struct script_client {
 	struct script_commits commits;
 	uint64_t last_number; /* of a script */
 	uint64_t last_round;
+	uint64_t last_round_ns; /* how long it took */
+	struct script_turns turns;
+	struct worker_loads loads;
 	struct script_gate gate;
 	uint64_t settled_ms; /* when a round last began with no commit due */
 	uint64_t contended_ms; /* until then scripts go to the leader */

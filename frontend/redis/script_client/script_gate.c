@@ -127,7 +127,7 @@ script_gate_update(struct script_gate *gate, struct script_calls *waiting,
 	}
 }
 
-/* The calls of one session may need different permits, but run in order. */
+/* The calls of one session may be apart in the queue, or need different permits, but run in order. */
 static bool
 is_in_order(const struct script_call *call, const struct script_calls *round)
 {
@@ -143,12 +143,11 @@ script_gate_admits(const struct script_gate *gate,
     const struct script_call *call, const struct script_calls *round,
     enum script_selection selection)
 {
-	if (script_gate_is_held(call))
+	if (script_gate_is_held(call) || !is_in_order(call, round))
 		return false;
 	if (gate->reads == NULL || selection == SELECT_FOR_LEADER)
 		return true;
 	if (selection == SELECT_LOCAL && call->consistency != CONSISTENCY_LOCAL)
 		return false;
-	return call->number <= gate->permits[call->consistency].last_number &&
-	    is_in_order(call, round);
+	return call->number <= gate->permits[call->consistency].last_number;
 }
