@@ -19,6 +19,7 @@
 #include "common/loop/loop.h"
 #include "common/lsm/view/control.h"
 #include "common/lsm/view/view_path.h"
+#include "common/os/clock.h"
 #include "common/os/path.h"
 #include "common/store/store_identity.h"
 #include "common/store/store_layout.h"
@@ -28,6 +29,7 @@
 #include "storaged/bootstrap/bootstrap.h"
 #include "storaged/manifest/shard_files.h"
 #include "storaged/service/checkpoint_request.h"
+#include "storaged/service/linger.h"
 #include "storaged/service/log_feed.h"
 #include "storaged/service/remote_backup.h"
 #include "storaged/service/store_floor.h"
@@ -55,6 +57,8 @@ struct service {
 	struct ipc_request *writes[GROUP_MAX];
 	struct engine_request requests[GROUP_MAX];
 	size_t write_count;
+	struct linger linger;
+	struct loop_timer *linger_timer;
 	struct write_hold *hold;
 	struct waiting {
 		struct ipc_request *request;
@@ -82,6 +86,21 @@ reply_error(struct ipc_request *request, const struct error *err)
 	ipc_request_reply(request, err->code, slice_of_string(err->text));
 }
 
+static enum status
+commit_group(struct service *service, size_t count, struct error *err)
+{
+	uint64_t begun_ns = clock_monotonic_ns(&clock_system);
+	uint64_t begun_cpu_ns = clock_thread_cpu_ns();
+	enum status status = store_floor_write(
+	    &service->floor, service->engine, service->requests, count, err);
+	uint64_t now_ns = clock_monotonic_ns(&clock_system);
+
+	loop_timer_stop(service->linger_timer);
+	linger_end_group(&service->linger, now_ns - begun_ns,
+	    clock_thread_cpu_ns() - begun_cpu_ns, now_ns);
+	return status;
+}
+
 static void
 write_group(struct service *service)
 {
@@ -92,8 +111,7 @@ write_group(struct service *service)
 	if (count == 0)
 		return;
 	if (!service->replicated &&
-	    store_floor_write(&service->floor, service->engine,
-		service->requests, count, &err) != STATUS_OK) {
+	    commit_group(service, count, &err) != STATUS_OK) {
 		worker_fail(service->worker, &err);
 		return;
 	}
@@ -130,13 +148,18 @@ on_turn_end(void *context)
 {
 	struct service *service = context;
 	uint32_t delay_us = engine_delay_us(service->engine);
+	uint64_t linger_ns;
 
 	if (service->write_count == 0 || loop_timer_is_running(service->delay))
 		return;
-	if (delay_us == 0)
-		write_group(service);
-	else
+	linger_ns = linger_delay_ns(
+	    &service->linger, loop_now_ns(worker_loop(service->worker)));
+	if (delay_us > 0)
 		loop_timer_start_ns(service->delay, (uint64_t)delay_us * 1000);
+	else if (linger_ns > 0)
+		loop_timer_start_ns(service->linger_timer, linger_ns);
+	else
+		write_group(service);
 }
 
 static void
@@ -145,6 +168,8 @@ add_write(
 {
 	struct engine_request *slot = &service->requests[service->write_count];
 	struct buffer reply = slot->reply;
+	struct batch_origin origin;
+	struct error ignored;
 
 	CHECK(service->write_count < GROUP_MAX);
 	/* The message is this process's own copy: it may be stamped. */
@@ -154,6 +179,9 @@ add_write(
 	    .reply = reply,
 	};
 	service->writes[service->write_count++] = request;
+	if (!service->replicated &&
+	    batch_decode_origin(payload, &origin, &ignored) == STATUS_OK)
+		linger_add(&service->linger, u64_load(origin.writer));
 }
 
 /* A registration passes, or each frontend would retry it without end. */
@@ -572,6 +600,7 @@ start(struct service *service, const struct engine_options *options,
 		    service->engine, options->runtime_directory);
 	service->tick = loop_timer_create(loop, on_tick, service);
 	service->delay = loop_timer_create(loop, on_delay, service);
+	service->linger_timer = loop_timer_create(loop, on_delay, service);
 	service->hold = write_hold_create(loop, NULL, NULL);
 	watch_engine(service);
 	loop_timer_start(service->tick, TICK_MS);
@@ -702,6 +731,7 @@ service_close(struct service *service)
 	remote_backup_close(service->backup);
 	loop_timer_close(service->tick);
 	loop_timer_close(service->delay);
+	loop_timer_close(service->linger_timer);
 	loop_watch_close(service->watch);
 	if (engine_close(service->engine, &err) != STATUS_OK)
 		log_event(LOG_ERROR, "close_failed", "error=\"%s\"", err.text);
