@@ -24,8 +24,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
 from compare.baseline import find_build
 from peers.cold_data import drop_pages
 from peers.report import OURS, Rounds, print_report
-from peers.rows import (CONNECTIONS, DEPTH, ROWS, InvalidRun, Row, Run,
-                        encode_fill, node_modules)
+from peers.rows import (CONNECTIONS, DEPTH, NEED_NODE_MODULES, ROWS, InvalidRun,
+                        Row, Run, encode_fill, node_modules)
 from peers.runs import measure_run, store_data
 from peers.servers import (PROGRAMS, SERVERS, Kvrocks, Kvstore, Redis, Server,
                            find_setup)
@@ -40,7 +40,7 @@ KVROCKS_DIVISOR = 100
 
 # BullMQ refuses Kvrocks, which reports the version of Redis 4. A rank costs it
 # a scan of the set, so the leaderboard would take a quarter of an hour.
-NOT_ON_KVROCKS = "bullmq", "bullmq-large", "leaderboard"
+NOT_ON_KVROCKS = "bullmq", "bullmq-large", "leaderboard", "leaderboard-16"
 
 GROUPS = {"all": [row.name for row in ROWS],
           "core": "bullmq zadd zincrby hset sadd rpop set get".split()}
@@ -173,7 +173,7 @@ def main() -> int:
         os.path.join(SERVERS, PROGRAMS[name])))
     wanted = installed(
         [name for word in options.rows for name in GROUPS.get(word, [word])],
-        lambda name: not name.startswith("bullmq") or os.path.isdir(
+        lambda name: name not in NEED_NODE_MODULES or os.path.isdir(
             node_modules(options.build)))
     if options.peers and not peers:
         return 0

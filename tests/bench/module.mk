@@ -20,7 +20,7 @@ $(call bench_program,bench_engine,storaged peers,$(patsubst \
 
 bench-programs: $(BENCH_PROGRAMS)
 
-bench: ## run benchmarks (ONLY=servers, peers, engine, latency, scale, cluster, puts, shards, move, search or vectors)
+bench: ## run benchmarks (ONLY=servers, peers, fairness, engine, latency, scale, cluster, puts, shards, move, search or vectors)
 	@for name in $(or $(ONLY),servers peers); do \
 	    $(MAKE) --no-print-directory bench-$$name \
 		$(if $(ONLY)$(ROUNDS),,ROUNDS=3) || exit; done
@@ -37,6 +37,12 @@ bench-peers: deps-test
 	@$(MAKE) --no-print-directory build
 	@$(MAKE) $(QUIET) $(PEER_CLIENTS)
 	@./tests/bench/bench_peers.py $(BUILD) $(or $(ROUNDS),7) $(BENCH_PEERS)
+
+bench-fairness: deps-test deps-servers
+	@$(MAKE) --no-print-directory build
+	@$(MAKE) $(QUIET) $(PEER_CLIENTS)
+	@./tests/bench/bench_fairness.py $(BUILD) $(or $(ROUNDS),3) \
+	    $(BENCH_FAIRNESS)
 
 bench-peers-deps: deps-bench-bullmq deps-servers
 

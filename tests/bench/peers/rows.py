@@ -83,22 +83,39 @@ def command(text: str, spread: int = 1) -> Callable[[Run], Figures]:
     return measure
 
 
-def units(text: str, rate: int = 0) -> Callable[[Run], Figures]:
-    """Sends the commands of an operation together, one operation at a time."""
+def units(text: str, rate: int = 0, depth: int = 1) -> Callable[[Run], Figures]:
+    """Sends the commands of an operation together, `depth` at a time."""
     def measure(run: Run) -> Figures:
         return Figures(*map(float, run_client(
             os.path.join(run.build, "tests", "bench", "bench_pipelines"),
             "-k", run.size, "-s", run.seed, "-l",
             *(["-r", rate] if rate else []),
-            run.port, CONNECTIONS, 1, run.count, text).split()))
+            run.port, CONNECTIONS, depth, run.count, text).split()))
     return measure
 
 
-def bullmq(run: Run) -> Figures:
-    return Figures(float(run_client(
-        "node", os.path.join(os.path.dirname(__file__), "bullmq.js"),
-        run.port, run.count, CONNECTIONS,
-        env=dict(os.environ, NODE_PATH=node_modules(run.build)))), None)
+def javascript(name: str) -> Callable[[Run], Figures]:
+    def measure(run: Run) -> Figures:
+        return Figures(float(run_client(
+            "node", os.path.join(os.path.dirname(__file__), name + ".js"),
+            run.port, run.count, CONNECTIONS, run.size,
+            env=dict(os.environ, NODE_PATH=node_modules(run.build)))), None)
+    return measure
+
+
+def sessions(name: str, title: str, measure: Callable, count: int) -> Row:
+    return Row(name, title, measure, count, 100000,
+               ("MSET", lambda i: ("session:%d" % i, 5 * VALUE)),
+               ("STRLEN session:0", lambda run: 5 * len(VALUE)), is_steady=True)
+
+
+def leaderboard(name: str, title: str, depth: int) -> Row:
+    return Row(
+        name, title,
+        units("ZINCRBY players 10 player:%d;ZREVRANK players player:%d;"
+              "ZREVRANGE players 0 9 WITHSCORES", depth=depth), 390000, 100000,
+        ("ZADD players", lambda i: (scattered(i) % 10000, "player:%d" % i)),
+        filled("ZCARD players"), is_steady=True)
 
 
 def latency(name: str, text: str, rate: int, seconds: int, fill: tuple,
@@ -125,14 +142,17 @@ STRINGS = "MSET", lambda i: ("key:%012d" % i, VALUE)
 SCORES = "ZADD scores", lambda i: (scattered(i), "member:%012d" % (2 * i))
 FIELDS = "HSET hash", lambda i: ("field:%012d" % (2 * i), VALUE)
 FIRST_KEY = "STRLEN key:%012d" % 0, lambda run: len(VALUE)
+SESSION = "GET session:%d;SET session:%d " + 5 * VALUE + " EX 1800"
+BULLMQ = javascript("bullmq")
+NEED_NODE_MODULES = "bullmq", "bullmq-large", "ioredis"
 JOBS = "ZCARD bull:bench:completed", lambda run: min(run.count, 1000)
 
 # A warm collection starts with a half or a third of the members that its
 # commands can name. A cold one has them all, so each command needs the disk,
 # and its run is short, so that few commands find their page in memory.
 ROWS = [
-    Row("bullmq", "BullMQ, 50 jobs at a time", bullmq, 15000, check=JOBS),
-    Row("bullmq-large", "BullMQ beside 1 M keys", bullmq, 15000, fill=STRINGS,
+    Row("bullmq", "BullMQ, 50 jobs at a time", BULLMQ, 15000, check=JOBS),
+    Row("bullmq-large", "BullMQ beside 1 M keys", BULLMQ, 15000, fill=STRINGS,
         check=JOBS),
     Row("zadd", "ZADD into a set of 1 M", command("ZADD scores # member:#", 2),
         600000, fill=SCORES, check=grown("ZCARD scores")),
@@ -158,15 +178,13 @@ ROWS = [
         units("MULTI;ZREMRANGEBYSCORE rate:%d 0 %w;ZADD rate:%d %t %t;"
               "ZCARD rate:%d;PEXPIRE rate:%d 1000;EXEC"), 180000, 1000,
         is_steady=True),
-    Row("sessions", "session store",
-        units("GET session:%d;SET session:%d " + 5 * VALUE + " EX 1800"),
-        450000, 100000, ("MSET", lambda i: ("session:%d" % i, 5 * VALUE)),
-        ("STRLEN session:0", lambda run: 5 * len(VALUE)), is_steady=True),
-    Row("leaderboard", "leaderboard",
-        units("ZINCRBY players 10 player:%d;ZREVRANK players player:%d;"
-              "ZREVRANGE players 0 9 WITHSCORES"), 390000, 100000,
-        ("ZADD players", lambda i: (scattered(i) % 10000, "player:%d" % i)),
-        filled("ZCARD players"), is_steady=True),
+    sessions("sessions", "session store", units(SESSION), 450000),
+    sessions("sessions-16", "session store, pipelined",
+             units(SESSION, depth=DEPTH), 600000),
+    sessions("ioredis", "ioredis, one shared connection",
+             javascript("ioredis"), 150000),
+    leaderboard("leaderboard", "leaderboard", 1),
+    leaderboard("leaderboard-16", "leaderboard, pipelined", DEPTH),
     latency("get", "GET %k", 20000, 4, STRINGS, FIRST_KEY),
     latency("set", "SET %k " + VALUE, 10000, 16, STRINGS, FIRST_KEY),
     latency("hset", "HSET hash new:%t " + VALUE, 10000, 6, FIELDS,

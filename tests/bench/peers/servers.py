@@ -53,6 +53,8 @@ class Server:
         self.sync_counter = os.path.join(directory, "syncs")
         self.cleanup = contextlib.ExitStack()
         self.port = 0
+        # Further variables of kvstore, or lines of a peer's configuration.
+        self.options: dict[str, str] = {}
 
     def start(self) -> contextlib.ExitStack:
         """Returns the context at whose end the server stops."""
@@ -138,7 +140,8 @@ class Kvstore(Server):
                          parent=self.directory)
         self.node.programs = self.programs
         self.node.data = self.data
-        self.port = self.node.start(env=variables).address("tcp")[1]
+        self.port = self.node.start(
+            env=variables | self.options).address("tcp")[1]
         self.cleanup.callback(self.node.end)
 
     def pids(self) -> list[int]:
@@ -183,7 +186,7 @@ class OtherServer(Server):
         self.port = free_port()
         os.makedirs(self.data, exist_ok=True)
         settings = {"port": self.port, "bind": "127.0.0.1", "dir": self.data,
-                    **self.settings()}
+                    **self.settings(), **self.options}
         config = os.path.join(self.directory, "server.conf")
         with open(config, "w") as file:
             file.writelines("%s %s\n" % (name, value or '""')
