@@ -586,6 +586,21 @@ take_delayed_requests(struct session *session, struct time_slice *slice)
 	return continues;
 }
 
+static inline void
+take_requests(struct session *session)
+{
+	struct stream *stream = session->stream;
+	struct time_slice slice = {0};
+
+	if (UNLIKELY(session->delayed_ns != 0) &&
+	    !take_delayed_requests(session, &slice))
+		return;
+	for (unsigned number = 1; stream_takes(stream); number++)
+		if (!take_in_slice(session, &slice, number))
+			return;
+	session_yield_after_output(session);
+}
+
 /* In a handover, leaves the later requests of a session to the successor. */
 static __attribute__((noinline)) void
 take_unless_frozen(struct session *session)
@@ -604,8 +619,6 @@ on_data(struct stream *stream, void *context)
 {
 	struct session *session = context;
 	struct front *front = session->front;
-	struct time_slice slice = {0};
-	unsigned count = 0;
 
 	if (UNLIKELY(!session->is_admitted) &&
 	    (stream_input(stream).size == 0 || !admit(session)))
@@ -616,11 +629,8 @@ on_data(struct stream *stream, void *context)
 		routing_refresh(front);
 	if (UNLIKELY(front->passing >= FRONT_PREPARES_FIRST_BATCH))
 		take_unless_frozen(session);
-	else if (LIKELY(session->delayed_ns == 0) ||
-	    take_delayed_requests(session, &slice))
-		while (stream_takes(stream) &&
-		    take_in_slice(session, &slice, ++count))
-			continue;
+	else
+		take_requests(session);
 	/* A batch returns soon. A script or a blocking command may not. */
 	if (session->writes.count > 0 &&
 	    !session->writes.items[session->writes.first].is_submitted)

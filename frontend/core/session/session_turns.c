@@ -34,19 +34,39 @@ add_yielded(struct session *session)
 	TAILQ_INSERT_TAIL(&session->front->yielded, session, busy_link);
 }
 
-bool
-session_yields(struct session *session, struct time_slice *slice)
+static void
+continue_next_turn(struct session *session)
 {
 	struct front *front = session->front;
 
+	add_yielded(session);
+	if (!loop_timer_is_running(front->busy_timer))
+		loop_timer_start(front->busy_timer, 0);
+}
+
+bool
+session_yields(struct session *session, struct time_slice *slice)
+{
 	if (stream_input(session->stream).size == 0 || !is_over(slice) ||
 	    !stream_takes(session->stream))
 		return false;
 	(void)session_pause(session, SESSION_WAITING);
-	add_yielded(session);
-	if (!loop_timer_is_running(front->busy_timer))
-		loop_timer_start(front->busy_timer, 0);
+	continue_next_turn(session);
 	return true;
+}
+
+/* Unlike session_pause(), this adds no slow client's delay to the latencies. */
+void
+session_yield_after_output(struct session *session)
+{
+	struct stream *stream = session->stream;
+
+	if (session->state != session->rest || stream_is_ending(stream) ||
+	    stream_input(stream).size == 0)
+		return;
+	session_move(session, SESSION_WAITING);
+	stream_pause(stream);
+	continue_next_turn(session);
 }
 
 bool

@@ -25,6 +25,12 @@ struct time_slice {
 bool session_yields(struct session *session, struct time_slice *slice);
 
 /*
+ * Call when the stream takes no more requests. If large replies are the cause,
+ * the stream would otherwise continue several times in this turn.
+ */
+void session_yield_after_output(struct session *session);
+
+/*
  * Returns true if the session has its share of the pending writes. Its current
  * request then runs again after the next batch.
  */
