@@ -623,6 +623,12 @@ stream_resume(struct stream *stream)
 	interest_update(stream);
 }
 
+size_t
+stream_output_excess(const struct stream *stream)
+{
+	return u64_excess(buffer_size(&stream->output), stream->output_limit);
+}
+
 void
 stream_receive_in_pause(struct stream *stream)
 {

@@ -226,6 +226,9 @@ struct buffer *stream_output(struct stream *stream);
  */
 size_t stream_output_waiting(const struct stream *stream);
 
+/* By how many bytes the output exceeds what this turn may add. */
+size_t stream_output_excess(const struct stream *stream);
+
 /*
  * A lower bound of stream_sent_bytes() at the moment when all output so far has
  * been sent. The bytes of sources are not known in advance.

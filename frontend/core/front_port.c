@@ -41,6 +41,7 @@
 #include "frontend/core/session/reply_source.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/session_stop.h"
+#include "frontend/core/session/session_turns.h"
 #include "frontend/core/session/queued_reads.h"
 #include "frontend/core/session/trace.h"
 #include "frontend/core/watch/watch.h"
@@ -126,7 +127,7 @@ write_client_open(struct front *front, struct error *err)
 	    .bytes_max = u64_max(park_bytes, PARK_BYTES_MIN),
 	    .wait_ms = front->limits.park_ms,
 	    .on_result = on_result,
-	    .on_room = session_on_room,
+	    .on_room = session_on_batch_room,
 	    .is_short = is_disk_short,
 	    .context = front,
 	};
@@ -368,6 +369,8 @@ front_open(struct worker *worker, const struct front_role *role,
 	TAILQ_INIT(&front->yielded);
 	front->busy_timer =
 	    loop_timer_create(front->loop, session_on_busy, front);
+	front->output_timer =
+	    loop_timer_create(front->loop, session_resume_yielded, front);
 	front->tick = loop_timer_create(front->loop, on_tick, front);
 	front->drain_timer = loop_timer_create(front->loop, on_drain, front);
 	front->end_timer = loop_timer_create(front->loop, on_end_check, front);
@@ -572,6 +575,7 @@ on_close(void *context)
 	identities_close(front->identities);
 	tally_deinit(&front->tally);
 	loop_timer_close(front->busy_timer);
+	loop_timer_close(front->output_timer);
 	loop_timer_close(front->tick);
 	loop_timer_close(front->drain_timer);
 	loop_timer_close(front->end_timer);

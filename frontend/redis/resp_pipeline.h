@@ -3,8 +3,8 @@
  *
  * The time that storaged needs for a batch depends on its elements, not on its
  * bytes or commands. A bulk load of ZADDs with many members would otherwise
- * make a batch that outlasts `limits.park_timeout`, for all writers. One client may
- * have two arguments pending for each write of its share (write_client.h).
+ * make a batch that outlasts `limits.park_timeout`, for all writers. One client
+ * may have two arguments pending for each write of its share (write_client.h).
  */
 #ifndef FRONTEND_REDIS_RESP_PIPELINE_H
 #define FRONTEND_REDIS_RESP_PIPELINE_H

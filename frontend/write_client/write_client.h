@@ -154,7 +154,7 @@ void write_client_postpone(struct write_client *client, uint64_t most_ns);
 /* Causes an on_room after a batch has its results, once there is room. */
 void write_client_await_room(struct write_client *client);
 
-/* Returns about how long a small batch takes: a sync, or a commit by a quorum. */
+/* Returns about how long a small batch takes: a sync, or a quorum commit. */
 uint64_t write_client_commit_ns(const struct write_client *client);
 
 /*

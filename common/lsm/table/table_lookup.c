@@ -62,7 +62,7 @@ touch_window(const struct lookup_call *call, uint64_t offset)
 	return true;
 }
 
-/* A large value has a checksum of its own, so its entry is verified without it. */
+/* A large value has its own checksum, so its entry is verified without it. */
 static inline bool
 skips_value(const struct lookup_call *call)
 {

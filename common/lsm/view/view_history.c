@@ -147,7 +147,7 @@ view_history_advance(struct view_history *history, uint64_t oldest)
 		remove_span(history, 0);
 	for (unsigned i = 0; i < history->count; i++)
 		move_pin(history, &history->spans[i]);
-	/* After the pins: storaged looks for this lock before it does for them. */
+	/* After the pins: storaged looks for this lock first. */
 	if (current->is_fresh)
 		control_lock_history(
 		    current->control, view_reader_sequence(current));

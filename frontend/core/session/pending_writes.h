@@ -23,8 +23,8 @@ struct pending_writes {
 	uint32_t
 	    oldest_reply; /* the number of the first one; it wraps around */
 	/*
-	 * The size and bytes of each ready reply and of each queued read, in the
-	 * order of their requests.
+	 * The size and bytes of each ready reply and of each queued read, in
+	 * the order of their requests.
 	 */
 	struct buffer replies;
 };

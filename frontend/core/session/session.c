@@ -7,7 +7,6 @@
 #include "common/base/memory_budget.h"
 #include "common/net/stream_shared.h"
 #include "frontend/core/session/session_private.h"
-#include "frontend/core/session/session_turns.h"
 
 /* The queued events are counted again after this many new bytes. */
 #define EVENTS_CHECK_BYTES (1u << 20)
@@ -83,7 +82,6 @@ session_on_room(void *context)
 	struct session *session;
 	size_t count = 0;
 
-	session_resume_yielded(front);
 	if (!front->needs_room)
 		return;
 	front->needs_room = false;

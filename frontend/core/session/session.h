@@ -57,7 +57,7 @@
 #include "frontend/core/store/reads.h"
 #include "frontend/core/worker/request.h"
 
-/* The old values that its pending writes return may come to so much, or be just one's. */
+/* The old values that several pending writes of a session may return. */
 #define SESSION_OLD_BYTES_MAX (64u << 20)
 /* What may wait for a client that does not read, before no event is added. */
 #define SESSION_EVENTS_BYTES_MAX (16u << 20)
@@ -279,6 +279,7 @@ struct session {
 	uint64_t spared_since_ms; /* session_stop.h; 0: it is not spared */
 	uint64_t slow_since_ms; /* it delays an upgrade; 0: it does not */
 	bool is_passed; /* its connection belongs to the successor */
+	uint64_t output_wait_end_ns; /* session_turns.h */
 	uint64_t replay_end; /* session_replay(): an offset in the stream */
 	TAILQ_HEAD(traced_writes, traced_write) traced;
 	TAILQ_ENTRY(session) link;

@@ -31,8 +31,8 @@ enum read_verdict session_may_read(
 bool session_lacks_majority(const struct session *session);
 
 /*
- * Answers a request with `is_certain` while earlier writes are pending, and holds the reply until
- * their results arrive. Returns false if the request must wait and run again.
+ * Answers a request with `is_certain` while writes are pending, and holds the
+ * reply until their results arrive. Returns false if it must run again later.
  */
 bool session_answer_ahead(struct session *session, struct request *request);
 

@@ -570,7 +570,7 @@ take_delayed_requests(struct session *session, struct time_slice *slice)
 	bool continues = true;
 	unsigned count = 0;
 
-	/* The new input may have a write, which lets a waiting read be queued. */
+	/* A write in the new input lets a waiting read be queued. */
 	if (session->state == SESSION_WAITING) {
 		session_move(session, session->rest);
 		stream_resume(stream);

@@ -7,6 +7,14 @@
 #define HALF_SLICE_NS 500000U
 
 /*
+ * A further reply would move so large an output to new memory, which stalls the
+ * worker. The wait is limited, because some clients read only when they have
+ * sent their whole pipeline.
+ */
+#define LARGE_OUTPUT_BYTES (2U << 20U)
+#define OUTPUT_WAIT_NS_PER_BYTE 2U
+
+/*
  * The second half is CPU time, which takes a system call to read. Otherwise a
  * worker that was preempted would split short pipelines over several syncs.
  */
@@ -60,10 +68,15 @@ void
 session_yield_after_output(struct session *session)
 {
 	struct stream *stream = session->stream;
+	size_t excess = stream_output_excess(stream);
 
 	if (session->state != session->rest || stream_is_ending(stream) ||
 	    stream_input(stream).size == 0)
 		return;
+	if (excess > LARGE_OUTPUT_BYTES)
+		session->output_wait_end_ns =
+		    clock_monotonic_ns(&clock_system) +
+		    excess * OUTPUT_WAIT_NS_PER_BYTE;
 	session_move(session, SESSION_WAITING);
 	stream_pause(stream);
 	continue_next_turn(session);
@@ -83,12 +96,28 @@ session_yields_writes(struct session *session)
 }
 
 void
-session_resume_yielded(struct front *front)
+session_resume_yielded(void *context)
 {
-	struct session *session;
+	struct front *front = context;
+	struct session *session = TAILQ_FIRST(&front->yielded);
+	struct session *next;
 
-	while ((session = TAILQ_FIRST(&front->yielded)) != NULL) {
+	for (; session != NULL; session = next) {
+		next = TAILQ_NEXT(session, busy_link);
+		if (loop_now_ns(front->loop) < session->output_wait_end_ns &&
+		    stream_output_waiting(session->stream) >
+			LARGE_OUTPUT_BYTES) {
+			loop_timer_start(front->output_timer, 1);
+			continue;
+		}
 		session_move(session, session->rest);
 		session_resume(session);
 	}
+}
+
+void
+session_on_batch_room(void *context)
+{
+	session_resume_yielded(context);
+	session_on_room(context);
 }

@@ -26,7 +26,8 @@ bool session_yields(struct session *session, struct time_slice *slice);
 
 /*
  * Call when the stream takes no more requests. If large replies are the cause,
- * the stream would otherwise continue several times in this turn.
+ * the stream would otherwise continue several times in this turn. After a reply
+ * of megabytes, the session also waits briefly for its client to read that.
  */
 void session_yield_after_output(struct session *session);
 
@@ -36,7 +37,10 @@ void session_yield_after_output(struct session *session);
  */
 bool session_yields_writes(struct session *session);
 
-/* Resumes the sessions that have yielded. */
-void session_resume_yielded(struct front *front);
+/* Resumes the sessions that have yielded. The context is the front. */
+void session_resume_yielded(void *context);
+
+/* The write client's on_room: does that, and calls session_on_room(). */
+void session_on_batch_room(void *context);
 
 #endif

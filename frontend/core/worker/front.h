@@ -238,6 +238,7 @@ struct front {
 	struct session_list busy; /* whose requests take several runs */
 	struct session_list yielded; /* session_turns.h */
 	struct loop_timer *busy_timer;
+	struct loop_timer *output_timer; /* while one of those sends much */
 	struct memory_quota requests; /* large ones */
 	struct memory_quota replies; /* that wait for their clients */
 	struct memory_quota chunks; /* of streamed replies: reply_source.h */

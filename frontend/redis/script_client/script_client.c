@@ -257,7 +257,7 @@ find_free(struct script_client *client)
 	return found;
 }
 
-/* Moves the calls of the connections that had their share to the queue's end. */
+/* Moves the calls of connections that had their share to the queue's end. */
 static void
 rotate(struct script_client *client)
 {

@@ -127,7 +127,7 @@ script_gate_update(struct script_gate *gate, struct script_calls *waiting,
 	}
 }
 
-/* The calls of one session may be apart in the queue, or need different permits, but run in order. */
+/* A session's calls run in order, whatever their permits and queue places. */
 static bool
 is_in_order(const struct script_call *call, const struct script_calls *round)
 {

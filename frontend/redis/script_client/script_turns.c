@@ -26,7 +26,7 @@ script_turns_note_round(struct script_turns *turns, uint32_t count,
 	uint32_t fitting = (uint32_t)u64_min(
 	    u64_max(count * turn_ns / (took_ns + 1), 1), SCRIPTS_MAX);
 
-	/* A short round is mostly the time of its messages, so it lowers nothing. */
+	/* A short round is mostly message passing, so it lowers nothing. */
 	if (took_ns > turn_ns || (turns->share != 0 && fitting > turns->share))
 		turns->share = fitting;
 }
