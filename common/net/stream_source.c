@@ -22,6 +22,41 @@ stream_source_insert(
 }
 
 void
+stream_source_expand(
+    struct stream *stream, void (*write)(void *context), void *context)
+{
+	STAILQ_HEAD(, stream_source) later = STAILQ_HEAD_INITIALIZER(later);
+	struct stream_source *source = STAILQ_FIRST(&stream->sources);
+	struct buffer later_output = stream->output;
+	size_t later_gap_bytes = stream->gap_bytes;
+
+	STAILQ_REMOVE_HEAD(&stream->sources, link);
+	STAILQ_CONCAT(&later, &stream->sources);
+	stream->output = stream->chunk;
+	stream->chunk = (struct buffer){0};
+	stream->gap_bytes = 0;
+	write(context);
+	if (stream_has_sources(stream)) {
+		size_t size = buffer_size(&stream->output);
+
+		if (!STAILQ_EMPTY(&later)) {
+			STAILQ_FIRST(&later)->gap_bytes +=
+			    size - stream->gap_bytes;
+			stream->gap_bytes = size;
+		}
+		buffer_append_slice(
+		    &stream->output, buffer_slice(&later_output));
+		buffer_deinit(&later_output);
+	} else {
+		stream->chunk = stream->output;
+		stream->output = later_output;
+	}
+	stream->gap_bytes += later_gap_bytes;
+	STAILQ_INSERT_HEAD(&stream->sources, source, link);
+	STAILQ_CONCAT(&stream->sources, &later);
+}
+
+void
 stream_source_resume(struct stream *stream, struct stream_source *source)
 {
 	if (source->state != SOURCE_WAITING)

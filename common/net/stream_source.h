@@ -62,6 +62,13 @@ struct stream_source {
 void stream_source_insert(
     struct stream *stream, struct stream_source *source, size_t offset);
 
+/*
+ * For a last fill(): calls write(), which uses stream_output() in place of the
+ * chunk, and may insert further sources. It sees none of the later output.
+ */
+void stream_source_expand(
+    struct stream *stream, void (*write)(void *context), void *context);
+
 /* Continues with a source that has returned SOURCE_WAITING. */
 void stream_source_resume(struct stream *stream, struct stream_source *source);
 

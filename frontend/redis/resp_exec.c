@@ -307,6 +307,19 @@ leave_batch(
 	return run_in_worker(resp, request, chosen.reason);
 }
 
+/* The estimate has the sizes from before the client's pending writes. */
+static bool
+may_exceed_batch(const struct resp *resp, const struct request *request,
+    const struct tcp_copies *copies)
+{
+	size_t count =
+	    request->batch->end.copy_count - request->begun.copy_count;
+
+	return u64_max(copies->returned, copies->rewritten) >
+	    PIPELINED_BYTES_MAX ||
+	    count * resp_pipeline_growth(resp) > MULTI_REWRITTEN_BYTES_MAX;
+}
+
 static enum answer
 run_in_batch(
     struct resp *resp, struct request *request, struct multi_facts *facts)
@@ -331,8 +344,7 @@ run_in_batch(
 		return leave_batch(resp, request, chosen);
 	request->old_bytes = u64_min(copies.returned, REPLY_BYTES_MAX);
 	*resp->call.pending = (struct resp_pending){0};
-	hand_over(resp, request,
-	    u64_max(copies.returned, copies.rewritten) > PIPELINED_BYTES_MAX);
+	hand_over(resp, request, may_exceed_batch(resp, request, &copies));
 	return ANSWER_QUEUED;
 }
 

@@ -2,6 +2,7 @@
  * Not passed, of struct resp:
  *   set up again         tcp session call memory_bytes is_plain target_link
  *                        queued_arguments pending_arguments counted_batch
+ *                        enlarging_batch
  *   of a single request  parser task deferred is_in_multi is_sent ahead stat
  *                        spent_ns is_replying question cursor_write
  *                        prefix_delete scripts waited will_wait barrier save

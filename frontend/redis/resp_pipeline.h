@@ -30,6 +30,9 @@ resp_pipeline_count_range(struct resp *resp)
 		resp->queued_arguments += PIPELINE_RANGE_ARGUMENTS;
 }
 
+/* Returns about how much the client's pending writes may add to one value. */
+size_t resp_pipeline_growth(const struct resp *resp);
+
 /* The slow path of resp_pipeline_limit(). */
 void resp_pipeline_count(struct resp *resp, struct request *request);
 
@@ -43,6 +46,7 @@ resp_pipeline_limit(
     struct resp *resp, struct request *request, enum answer answer)
 {
 	if (UNLIKELY(resp->call.count > PIPELINE_ARGUMENTS_FEW ||
+		(resp->call.command->flags & CMD_ENLARGES) != 0 ||
 		resp->queued_arguments > 0) &&
 	    answer == ANSWER_QUEUED)
 		resp_pipeline_count(resp, request);

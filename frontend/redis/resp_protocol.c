@@ -211,16 +211,15 @@ find(struct resp *resp, struct request *request)
 	    answer == ANSWER_AGAIN && resp_exec_takes(call);
 	if (UNLIKELY(resp->is_in_multi))
 		request->class = resp_exec_class(call);
-	/* A read joins the pending transactions of its client. */
 	if (UNLIKELY(resp_has_pending_transactions(resp)) &&
-	    request->class == REQUEST_READ &&
-	    resp_is_for_scripts(call->command))
+	    answer == ANSWER_AGAIN && resp_joins_transactions(resp, request))
 		request->class = REQUEST_WRITE;
 	request->is_certain = UNLIKELY(transaction != NULL)
 	    ? resp->is_in_multi && call->command->kind != KIND_EXEC
 	    : answer == ANSWER_AGAIN &&
 		(call->command->kind == KIND_MULTI ||
-		    call->command->kind == KIND_SELECT);
+		    call->command->kind == KIND_SELECT ||
+		    call->command->kind == KIND_CLIENT_CACHING);
 	request->operation =
 	    UNLIKELY(call->command == NULL) || request->class == REQUEST_LOCAL
 	    ? METRIC_OPERATION_OTHER

@@ -5,6 +5,7 @@
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/blocking/wakeup_barrier.h"
 #include "frontend/redis/cluster/shard_route.h"
+#include "frontend/redis/commands/multi_route.h"
 #include "frontend/redis/commands/resp_bulk.h"
 #include "frontend/redis/commands/resp_conditional.h"
 #include "frontend/redis/commands/resp_prefix.h"
@@ -53,6 +54,28 @@ may_block(struct resp *resp, const struct request *request)
 	    ((command->route == ROUTE_WRITE &&
 		 !resp_lacks_block_option(&resp->call)) ||
 		found_nothing);
+}
+
+bool
+resp_joins_transactions(const struct resp *resp, const struct request *request)
+{
+	const struct resp_transaction *transaction = resp->client.transaction;
+	const struct resp_command *command = resp->call.command;
+
+	if (request->class == REQUEST_READ && resp_is_for_scripts(command))
+		return true;
+	if (request->size == request->input.size || resp->client.is_subscriber)
+		return false;
+	/* The reply of a slow command may need streaming, which workers lack. */
+	if (transaction != NULL)
+		return request->class == REQUEST_READ && resp->is_in_multi &&
+		    resp_exec_is_repeatable(resp) &&
+		    !resp_transaction_facts(transaction)->has_slow_command;
+	/* PING, ECHO, TIME and PUBLISH. */
+	return request->class == REQUEST_LOCAL &&
+	    resp_is_for_scripts(command) &&
+	    (command->flags & (CMD_FAST | CMD_WRITE)) == CMD_FAST &&
+	    command->kind != KIND_SELECT && request->size <= MULTI_BYTES_SMALL;
 }
 
 /* Returns true if a script worker can run the request. */
@@ -221,10 +244,12 @@ run_transaction(struct resp *resp, struct request *request)
 	    call->command->route == ROUTE_TRANSACTION &&
 	    !resp_prefix_is_dry_run(call))
 		return resp_prefix_delete_start(resp, request);
-	if ((call->command->flags & CMD_SCRIPT) == 0)
-		return resp_run_as_transaction(call);
-	resp->scripts.are_expected |= resp->session->writes.count > 0;
-	return resp_call_run(call);
+	if ((call->command->flags & CMD_SCRIPT) != 0 ||
+	    call->command->kind == KIND_COPY)
+		resp->scripts.are_expected |= resp->session->writes.count > 0;
+	return (call->command->flags & CMD_SCRIPT) == 0
+	    ? resp_run_as_transaction(call)
+	    : resp_call_run(call);
 }
 
 static __attribute__((noinline)) enum answer

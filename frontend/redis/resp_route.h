@@ -29,6 +29,13 @@ struct resp_call;
 /* Returns true for XREAD or XREADGROUP without BLOCK: it can be pipelined. */
 bool resp_lacks_block_option(const struct resp_call *call);
 
+/*
+ * Returns true if a request that writes nothing should follow the client's
+ * pending transactions to their worker, so that later ones share their sync.
+ */
+bool
+resp_joins_transactions(const struct resp *resp, const struct request *request);
+
 /* Runs the client's current command, which has passed the permission check. */
 enum answer resp_route(struct resp *resp, struct request *request);
 

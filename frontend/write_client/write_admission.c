@@ -27,6 +27,12 @@ write_client_postpone(struct write_client *client, uint64_t most_ns)
 	}
 }
 
+size_t
+write_client_waiting_bytes(const struct write_client *client)
+{
+	return client->waiting_bytes;
+}
+
 void
 write_client_await_room(struct write_client *client)
 {

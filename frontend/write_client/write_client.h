@@ -151,6 +151,9 @@ bool write_client_admit_step(struct write_client *client);
  */
 void write_client_postpone(struct write_client *client, uint64_t most_ns);
 
+/* Returns the size of the batches that have no results yet. */
+size_t write_client_waiting_bytes(const struct write_client *client);
+
 /* Causes an on_room after a batch has its results, once there is room. */
 void write_client_await_room(struct write_client *client);
 

@@ -453,8 +453,10 @@ apply_next(struct commit *commit, const struct batch *batch,
 		follow_slots(commit, first_sequence);
 	point->sequence += batch_sequences(batch, first_sequence);
 	point->clock_ms = apply_clock_ms(commit->apply);
-	control_add_time(
-	    tree_control(commit->tree), first_sequence, point->clock_ms);
+	control_add_time(tree_control(commit->tree),
+	    u64_load(batch->origin.writer),
+	    &(struct batch_time){
+		first_sequence, point->sequence, point->clock_ms});
 	store_clock_note(commit->clock, batch, point, before_ms);
 	/*
 	 * After a flush the manifest lists a new feature, so a release that

@@ -32,11 +32,15 @@
 #define CONTROL_STORE_ID_OFFSET 16
 #define CONTROL_CHECKSUM_OFFSET 56
 
-#define CONTROL_TIMES 128u
+#define CONTROL_TIMES 112u
 
-/* The store clock of the batches from a sequence on. */
+/* The store clock of one writer's last batch. */
 struct control_time {
-	_Atomic uint64_t sequence;
+	_Atomic uint64_t writer;
+	_Atomic uint64_t
+	    first_sequence; /* UINT64_MAX while the entry changes */
+	_Atomic uint64_t
+	    last_sequence; /* 0: this and all later ones are unused */
 	_Atomic uint64_t clock_ms;
 };
 
@@ -65,11 +69,10 @@ struct control_block {
 	_Atomic uint64_t drain_reserve_bytes;
 	/* control_history.h */
 	_Atomic uint64_t flushed_sequence;
-	_Atomic uint64_t time_count; /* ever added to the ring `times` */
 	struct control_time times[CONTROL_TIMES];
 };
 
-_Static_assert(sizeof(struct control_block) == 2280, "layout");
+_Static_assert(sizeof(struct control_block) == 3808, "layout");
 _Static_assert(sizeof(_Atomic uint64_t) == 8, "layout");
 
 #endif

@@ -1,24 +1,40 @@
 #include "common/lsm/view/control_history.h"
 
+#include "common/lsm/view/control.h"
 #include "common/lsm/view/control_private.h"
 #include "common/os/file_lock.h"
 
-void
-control_add_time(struct control *control, uint64_t sequence, uint64_t clock_ms)
+/* Returns the writer's entry, an unused one, or the oldest. */
+static struct control_time *
+find_entry(struct control_block *block, uint64_t writer)
 {
-	struct control_block *block = control->block;
-	uint64_t count = atomic_load(&block->time_count);
-	const struct control_time *last =
-	    &block->times[(count - 1) % CONTROL_TIMES];
-	struct control_time *next = &block->times[count % CONTROL_TIMES];
+	struct control_time *oldest = block->times;
 
-	/* A recovery adds earlier sequences again. */
-	if (atomic_load(&last->clock_ms) == clock_ms &&
-	    atomic_load(&last->sequence) <= sequence)
+	for (unsigned i = 0; i < CONTROL_TIMES; i++) {
+		struct control_time *time = &block->times[i];
+
+		if (time->writer == writer || time->last_sequence == 0)
+			return time;
+		if (time->last_sequence < oldest->last_sequence)
+			oldest = time;
+	}
+	return oldest;
+}
+
+void
+control_add_time(
+    struct control *control, uint64_t writer, const struct batch_time *batch)
+{
+	struct control_time *time = find_entry(control->block, writer);
+
+	/* A recovery applies earlier batches again. */
+	if (batch->last_sequence <= control_published_sequence(control))
 		return;
-	atomic_store(&next->sequence, sequence);
-	atomic_store(&next->clock_ms, clock_ms);
-	atomic_store(&block->time_count, count + 1);
+	time->first_sequence = UINT64_MAX;
+	time->writer = writer;
+	time->last_sequence = batch->last_sequence;
+	time->clock_ms = batch->clock_ms;
+	time->first_sequence = batch->first_sequence;
 }
 
 void
@@ -34,25 +50,28 @@ control_oldest_lock(const struct control *control, uint64_t sequence)
 	return sequence;
 }
 
-uint64_t
+struct batch_time
 control_time_at(const struct control *control, uint64_t sequence)
 {
-	const struct control_block *block = control->block;
-	uint64_t number = atomic_load(&block->time_count);
+	struct batch_time found = {0};
 
-	while (number-- > 0) {
-		const struct control_time *time =
-		    &block->times[number % CONTROL_TIMES];
-		uint64_t first = atomic_load(&time->sequence);
-		uint64_t clock_ms = atomic_load(&time->clock_ms);
+	for (unsigned i = 0; i < CONTROL_TIMES; i++) {
+		const struct control_time *time = &control->block->times[i];
+		struct batch_time batch = {
+		    .first_sequence = time->first_sequence};
 
-		/* The writer may have begun to reuse the entry. */
-		if (atomic_load(&block->time_count) - number >= CONTROL_TIMES)
+		batch.last_sequence = time->last_sequence;
+		batch.clock_ms = time->clock_ms;
+		if (batch.last_sequence == 0)
 			break;
-		if (first <= sequence)
-			return clock_ms;
+		/* After a crash, a lost batch may have had these sequences. */
+		if (batch.first_sequence <= sequence &&
+		    sequence <= batch.last_sequence &&
+		    batch.clock_ms > found.clock_ms &&
+		    time->first_sequence == batch.first_sequence)
+			found = batch;
 	}
-	return 0;
+	return found;
 }
 
 uint64_t

@@ -15,11 +15,17 @@
 
 struct control;
 
+struct batch_time {
+	uint64_t first_sequence;
+	uint64_t last_sequence;
+	uint64_t clock_ms;
+};
+
 /* For storaged */
 
-/* Records the store clock of the batch that begins at `sequence`. */
-void
-control_add_time(struct control *control, uint64_t sequence, uint64_t clock_ms);
+/* Records a batch in place of its writer's previous one. */
+void control_add_time(
+    struct control *control, uint64_t writer, const struct batch_time *batch);
 
 /* Call before publishing a view whose tables hold the writes up to there. */
 void control_set_flushed(struct control *control, uint64_t sequence);
@@ -29,8 +35,9 @@ uint64_t control_oldest_lock(const struct control *control, uint64_t sequence);
 
 /* For readers */
 
-/* Returns the store clock at a published sequence; 0 if it is too old. */
-uint64_t control_time_at(const struct control *control, uint64_t sequence);
+/* Returns the batch with a published sequence; zeroes if it was replaced. */
+struct batch_time
+control_time_at(const struct control *control, uint64_t sequence);
 
 /* No table of a view that was opened before this call has a later write. */
 uint64_t control_flushed(const struct control *control);

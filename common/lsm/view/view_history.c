@@ -20,6 +20,7 @@ struct view_history {
 	uint64_t oldest; /* no earlier state is needed */
 	struct span spans[VIEW_HISTORY_VIEWS_MAX]; /* oldest first */
 	unsigned count;
+	struct batch_time time; /* of the last read */
 };
 
 /* A load from the control block, whose page may be unreadable. */
@@ -27,6 +28,7 @@ struct load {
 	const struct control *control;
 	uint64_t sequence;
 	uint64_t result;
+	struct batch_time *time;
 };
 
 static enum status
@@ -43,7 +45,7 @@ load_time(void *context, struct error *err)
 {
 	struct load *load = context;
 
-	load->result = control_time_at(load->control, load->sequence);
+	*load->time = control_time_at(load->control, load->sequence);
 	return STATUS_OK;
 }
 
@@ -157,7 +159,8 @@ struct view_reader *
 view_history_read_at(
     struct view_history *history, uint64_t sequence, uint64_t earliest_ms)
 {
-	struct load load = {history->current->control, sequence, 0};
+	struct load load = {
+	    history->current->control, sequence, 0, &history->time};
 	struct error ignored;
 
 	for (unsigned i = history->count; i-- > 0;) {
@@ -165,10 +168,13 @@ view_history_read_at(
 
 		if (sequence < span->first || sequence > span->last)
 			continue;
-		if (load.control != NULL)
+		if (load.control != NULL &&
+		    (sequence < history->time.first_sequence ||
+			sequence > history->time.last_sequence))
 			(void)!bus_guard_run(load_time, &load, &ignored);
 		span->reader->state.published_sequence = sequence;
-		span->reader->now_ms = u64_max(load.result, earliest_ms);
+		span->reader->now_ms =
+		    u64_max(history->time.clock_ms, earliest_ms);
 		return span->reader;
 	}
 	return NULL;

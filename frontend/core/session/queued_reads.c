@@ -8,6 +8,7 @@
 #include "common/codec/append.h"
 #include "common/lsm/view/view_history.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/os/clock.h"
 #include "common/shard/slot_table.h"
 #include "frontend/core/session/reply_source.h"
 #include "frontend/core/session/session_memory.h"
@@ -25,10 +26,22 @@
 #define QUEUED_REPLY_BYTES_MAX (256U << 10U)
 
 /* The replies of one session that a single batch may cause. */
-#define EXPECTED_BYTES_MAX (4U << 20U)
+#define EXPECTED_BYTES_MAX (8U << 20U)
 
 /* By how much the replies of one turn may exceed those of their trials. */
 #define EXCESS_BYTES_MAX (4U << 20U)
+
+/* Postponing a quicker read would take about as long as running it. */
+#define SLOW_READ_NS 30000U
+#define SLOW_NS_MAX 2000000U
+
+/* What the reads of one loop iteration have used. */
+struct turn {
+	uint64_t begun_ns;
+	size_t excess_bytes;
+	uint64_t slow_ns;
+	uint64_t slowest_ns;
+};
 
 struct queued_reads {
 	struct front *front;
@@ -37,8 +50,7 @@ struct queued_reads {
 	size_t count; /* of all sessions */
 	bool is_used; /* since the timer last fired */
 	uint64_t oldest; /* no queued read had its trial at an older state */
-	uint64_t turn_ns;
-	size_t excess_bytes; /* in that turn */
+	struct turn turn;
 };
 
 /* Precedes each request in `replies` of struct pending_writes. */
@@ -239,7 +251,9 @@ queued_reads_offer(struct session *session, struct request *request)
 		return QUEUEING_REFUSED;
 	if (!passes_trial(session, request))
 		return QUEUEING_FAILED_TRIAL;
-	if (!session_expects(session, buffer_size(request->out)) ||
+	/* A postponed read has a snapshot in place of its reply. */
+	if (!session_expects(
+		session, u64_max(buffer_size(request->out), SNAPSHOT_BYTES)) ||
 	    !write_submit_barrier(
 		session->front->write_client, &session->marker_waiter))
 		return QUEUEING_REFUSED;
@@ -264,17 +278,25 @@ run(struct session *session, const struct queued_read *read)
 	cold_reads_let_wait(front->cold, false);
 }
 
+static void
+write_late(void *context)
+{
+	const struct late_read *late = context;
+	struct session *session = late->source.session;
+	const struct queued_read read = {
+	    .request = buffer_slice(&late->request),
+	    .reader = late->source.snapshot.reader,
+	    .out = stream_output(session->stream)};
+
+	run(session, &read);
+}
+
+/* The reply may be large enough to need sources of its own. */
 static enum status
 run_late(struct reply_source *source, struct buffer *out, bool *is_end,
     struct error *err)
 {
-	const struct late_read *late = (struct late_read *)source;
-	const struct queued_read read = {
-	    .request = buffer_slice(&late->request),
-	    .reader = source->snapshot.reader,
-	    .out = out};
-
-	run(source->session, &read);
+	stream_source_expand(source->session->stream, write_late, source);
 	*is_end = true;
 	return STATUS_OK;
 }
@@ -306,26 +328,37 @@ postpone(struct session *session, const struct queued_read *read)
 }
 
 /*
- * One write may enlarge a value that a thousand queued reads return. Only the
- * replies of their trials have memory, so the rest wait for their clients.
+ * One write may enlarge a value that a thousand queued reads return or search.
+ * Those beyond the turn's memory and time each get a later turn.
  */
 static void
-run_within_memory(struct session *session, const struct queued_read *read,
+run_within_turn(struct session *session, const struct queued_read *read,
     const struct trial *trial)
 {
-	struct queued_reads *reads = session->front->queued_reads;
+	struct turn *turn = &session->front->queued_reads->turn;
 	uint64_t now_ns = loop_now_ns(session->front->loop);
 	size_t expected = buffer_size(read->out) + trial->reply_bytes;
+	uint64_t took_ns;
 
-	if (reads->turn_ns != now_ns)
-		reads->excess_bytes = 0;
-	reads->turn_ns = now_ns;
-	if (reads->excess_bytes > EXCESS_BYTES_MAX && read->reader != NULL) {
+	if (turn->begun_ns != now_ns)
+		*turn = (struct turn){.begun_ns = now_ns};
+	if (read->reader != NULL &&
+	    (turn->excess_bytes > EXCESS_BYTES_MAX ||
+		session->spent_turn_ns == now_ns)) {
 		postpone(session, read);
 		return;
 	}
+	now_ns = clock_monotonic_ns(&clock_system);
 	run(session, read);
-	reads->excess_bytes += u64_excess(buffer_size(read->out), expected);
+	took_ns = clock_monotonic_ns(&clock_system) - now_ns;
+	turn->excess_bytes += u64_excess(buffer_size(read->out), expected);
+	if (took_ns < SLOW_READ_NS)
+		return;
+	/* The slowest read does not count, since it may have been preempted. */
+	turn->slow_ns += u64_min(took_ns, turn->slowest_ns);
+	turn->slowest_ns = u64_max(took_ns, turn->slowest_ns);
+	if (turn->slow_ns > SLOW_NS_MAX)
+		session->spent_turn_ns = turn->begun_ns;
 }
 
 /*
@@ -371,7 +404,7 @@ queued_reads_reply(struct session *session, const struct pending_write *marker,
 		run(session, &read);
 	} else if (session->stream != NULL) {
 		read.reader = find_state(reads, &trial, result);
-		run_within_memory(session, &read, &trial);
+		run_within_turn(session, &read, &trial);
 	}
 	if (protocol->on_reply != NULL)
 		protocol->on_reply(session, marker);

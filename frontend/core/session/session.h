@@ -242,6 +242,8 @@ struct session {
 	/* For queued_reads.h: */
 	struct write_waiter marker_waiter;
 	uint64_t next_write; /* the stream offset of a write in the input */
+	uint64_t
+	    spent_turn_ns; /* its further reads in that turn are postponed */
 	bool is_in_trial;
 	/* That result may never come: the end of this process has none. */
 	bool is_parked;

@@ -23,6 +23,8 @@ struct multi_facts {
 	bool has_worker_command; /* such as EVAL or PFADD */
 	bool scans_keys; /* KEYS, SCAN, DBSIZE or RANDOMKEY */
 	bool copies;
+	bool enlarges; /* CMD_ENLARGES */
+	bool has_slow_command; /* without CMD_FAST */
 
 	/* From the node and the connection, at EXEC: */
 	bool stores_cursor; /* a SCAN in a MULTI without writes */

@@ -78,14 +78,18 @@ enum resp_flag {
 #define CMD_INSPECTS CMD_BIT(42) /* never */
 #define CMD_TOUCHES CMD_BIT(43) /* even after CLIENT NO-TOUCH */
 
+/* A short request can give a key a long value. */
+#define CMD_ENLARGES CMD_BIT(44)
+
 /* The number of unused flags, which are the highest. resp_table.c checks it. */
-#define CMD_FREE_FLAGS 20
+#define CMD_FREE_FLAGS 19
 
 /* Commands that code outside their handlers must recognize. */
 enum resp_kind {
 	KIND_OTHER,
 	KIND_MULTI,
 	KIND_SELECT,
+	KIND_CLIENT_CACHING,
 	KIND_EXEC,
 	KIND_WATCH,
 	KIND_HELLO,

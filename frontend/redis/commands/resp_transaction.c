@@ -268,6 +268,8 @@ classify(struct resp_transaction *transaction, const struct resp_call *call)
 	    (flags &
 		(CMD_LISTS | CMD_COUNTS | CMD_ALL_KEYS | CMD_SCANS_SLOT)) != 0;
 	facts->copies |= command->kind == KIND_COPY;
+	facts->enlarges |= (flags & CMD_ENLARGES) != 0;
+	facts->has_slow_command |= (flags & CMD_FAST) == 0;
 	transaction->publishes |= command->kind == KIND_PUBLISH;
 	transaction->has_frontend_steps |= is_local;
 	transaction->has_extended_steps |= (flags & CMD_SCRIPT_CACHE) != 0 ||

@@ -73,6 +73,7 @@ struct resp {
 	size_t queued_arguments; /* that resp_pipeline.h has not counted */
 	size_t pending_arguments; /* that it has, up to this batch: */
 	uint32_t counted_batch;
+	uint32_t enlarging_batch; /* the last with a command of CMD_ENLARGES */
 	/* For resp_server.h: */
 	struct resp_stat *stat; /* of the command at hand */
 	uint64_t spent_ns; /* on it, if it is timed */

@@ -302,7 +302,7 @@ publish(struct script_commands *commands, struct resp_call *call)
 	}
 	script_publication_add(client->published, &publication);
 	/* In a MULTI, the frontend replaces the reply after the commit. */
-	if (client->is_multi)
+	if (client->is_exec)
 		resp_write_integer(call->out, 0);
 	else
 		script_pubsub_reply(commands->subscriptions, call);

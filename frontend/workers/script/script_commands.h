@@ -49,6 +49,7 @@ struct script_client {
 	uint8_t database;
 	bool only_reads;
 	bool is_multi; /* the commands are not called by Lua */
+	bool is_exec; /* nor is it a single command */
 	bool is_resp3; /* for replies to commands; redis.setresp() changes it */
 	bool is_no_touch; /* CLIENT NO-TOUCH */
 	struct script_slots slots;

@@ -451,6 +451,7 @@ run_multi(struct script_round *round, const struct script_request *multi,
 		return true;
 	}
 	client->is_multi = true;
+	client->is_exec = !multi->is_command;
 	if (!multi->is_command) {
 		/* Its frontend may run further commands after the commit. */
 		script_commands_assume_effects(round->commands);
