@@ -66,7 +66,7 @@ resp_joins_transactions(const struct resp *resp, const struct request *request)
 		return true;
 	if (request->size == request->input.size || resp->client.is_subscriber)
 		return false;
-	/* The reply of a slow command may need streaming, which workers lack. */
+	/* A slow command may need streaming, which workers lack. */
 	if (transaction != NULL)
 		return request->class == REQUEST_READ && resp->is_in_multi &&
 		    resp_exec_is_repeatable(resp) &&

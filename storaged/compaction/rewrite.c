@@ -97,7 +97,6 @@ begin_table(struct rewrite *rewrite, struct error *err)
 	const struct rewrite_options *options = rewrite->options;
 	char path[PATH_BYTES_MAX];
 	struct table_options table = {
-	    .number = atomic_fetch_add(options->next_number, 1),
 	    .store_id = options->store_id,
 	    .compression = options->compression,
 	    .block_bytes = options->block_bytes,
@@ -106,6 +105,7 @@ begin_table(struct rewrite *rewrite, struct error *err)
 
 	if (rewrite->builder != NULL)
 		return STATUS_OK;
+	table.number = atomic_fetch_add(options->next_number, 1);
 	store_table_path(path, options->shard_directory, table.number);
 	rewrite->number = table.number;
 	return table_builder_create(

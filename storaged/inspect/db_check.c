@@ -189,12 +189,6 @@ check_tables(struct check *check)
 	while ((table = catalog_next(&check->catalog, &cursor)) != NULL) {
 		const struct table_summary *summary = &table->summary;
 
-		if (summary->number >= check->catalog.number_ceiling)
-			find(check, true,
-			    "%s/manifest-%016" PRIx64 ": table %016" PRIx64
-			    " is above the manifest's limit for file numbers",
-			    check->shard, check->manifest_number,
-			    summary->number);
 		check_table(check, summary->number, summary);
 		progress(check, summary->size_bytes);
 	}

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/codec/append.h"
 #include "storaged/manifest/manifest_format.h"
@@ -124,6 +125,9 @@ replay_add(struct slice *input, struct catalog *catalog, struct error *err)
 		    "table %016" PRIx64 ": level %" PRIu64 " or flags %" PRIu64
 		    " unknown",
 		    fields[1], fields[0], fields[12]);
+	/* Up to 0.6.0, a large compaction could pass the recorded ceiling. */
+	catalog->number_ceiling =
+	    u64_max(catalog->number_ceiling, fields[1] + 1);
 	summary.number = fields[1];
 	summary.size_bytes = fields[2];
 	summary.entry_count = fields[3];
@@ -208,6 +212,7 @@ replay_log_place(
 enum status
 edit_replay(struct slice bytes, struct catalog *catalog, struct error *err)
 {
+	uint64_t ceiling;
 	uint8_t tag;
 
 	while (u8_take(&bytes, &tag)) {
@@ -221,8 +226,11 @@ edit_replay(struct slice bytes, struct catalog *catalog, struct error *err)
 			status = replay_recovery(&bytes, catalog, err);
 		else if (tag == EDIT_LOG_PLACE)
 			status = replay_log_place(&bytes, catalog, err);
-		else if (tag != EDIT_NUMBER_CEILING ||
-		    !varint_take(&bytes, &catalog->number_ceiling))
+		else if (tag == EDIT_NUMBER_CEILING &&
+		    varint_take(&bytes, &ceiling))
+			catalog->number_ceiling =
+			    u64_max(catalog->number_ceiling, ceiling);
+		else
 			status = error_set(err, STATUS_CORRUPT,
 			    "unknown or truncated field %u", tag);
 		if (status != STATUS_OK)

@@ -142,6 +142,7 @@ range_goes_on_in_the_next_table(void)
 	for (size_t i = 0; i < stage.result.count; i++) {
 		const struct table_file *table = stage.result.tables[i];
 
+		CU_ASSERT_EQUAL(table->summary.number, i + 1);
 		CU_ASSERT_EQUAL(table->summary.range_count, 1);
 		if (i == 0)
 			continue;

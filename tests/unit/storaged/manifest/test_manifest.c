@@ -105,6 +105,27 @@ edits_come_back_after_reopening(void)
 	scratch_deinit(&scratch);
 }
 
+static void
+a_table_above_the_ceiling_raises_it(void)
+{
+	struct scratch scratch;
+	struct catalog catalog;
+	struct manifest *manifest;
+	struct error err;
+
+	scratch_init(&scratch);
+	ASSERT_OK(open_store(&scratch, &catalog, &manifest, &err), &err);
+	add_table(manifest, &catalog, make_table(1, 900, "a", "b"), 9000);
+	add_table(manifest, &catalog, make_table(1, 4, "m", "p"), 9010);
+	manifest_close(manifest);
+	catalog_deinit(&catalog);
+	ASSERT_OK(open_store(&scratch, &catalog, &manifest, &err), &err);
+	CU_ASSERT_EQUAL(catalog.number_ceiling, 901);
+	manifest_close(manifest);
+	catalog_deinit(&catalog);
+	scratch_deinit(&scratch);
+}
+
 /* A range tombstone cut where the next table begins ends just before it. */
 static void
 tables_may_touch_where_a_range_was_cut(void)
@@ -361,6 +382,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(edits_come_back_after_reopening),
+	    SUITE_CASE(a_table_above_the_ceiling_raises_it),
 	    SUITE_CASE(tables_may_touch_where_a_range_was_cut),
 	    SUITE_CASE(the_place_in_a_replicated_log_belongs_to_its_point),
 	    SUITE_CASE(other_store_is_refused),
