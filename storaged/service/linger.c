@@ -1,7 +1,5 @@
 #include "storaged/service/linger.h"
 
-#include <stdbool.h>
-
 #include "common/base/arithmetic.h"
 
 /* A shorter sync is over before a frontend could send again. */
@@ -9,6 +7,9 @@
 
 #define DELAY_DIVISOR 3U
 #define DELAY_NS_MAX 2000000U
+
+/* Frontends take about this long for a reply and its client's next request. */
+#define NS_PER_COMMAND 25000U
 
 void
 linger_add(struct linger *linger, uint64_t writer)
@@ -24,18 +25,22 @@ linger_add(struct linger *linger, uint64_t writer)
 
 void
 linger_end_group(
-    struct linger *linger, uint64_t took_ns, uint64_t cpu_ns, uint64_t now_ns)
+    struct linger *linger, uint64_t took_ns, uint64_t commands, uint64_t now_ns)
 {
-	uint64_t sync_ns = u64_excess(took_ns, cpu_ns);
-	/* Where applying is the bottleneck, any pause costs throughput. */
-	bool is_mostly_sync = sync_ns >= SYNC_NS_MIN && sync_ns > 3 * cpu_ns;
+	uint64_t delay_ns;
 
+	/* The estimate rises slowly, since a group may have been preempted. */
+	linger->sync_ns = linger->sync_ns == 0
+	    ? took_ns
+	    : u64_min(took_ns, linger->sync_ns + linger->sync_ns / 4);
+	delay_ns = u64_min(linger->sync_ns / DELAY_DIVISOR, DELAY_NS_MAX);
 	linger->awaited.count = 0;
-	if (is_mostly_sync)
+	/* The writers of a larger group would not be back in time. */
+	if (linger->sync_ns >= SYNC_NS_MIN &&
+	    commands * NS_PER_COMMAND < delay_ns)
 		linger->awaited = linger->arrived;
 	linger->arrived.count = 0;
-	linger->end_ns =
-	    now_ns + u64_min(sync_ns / DELAY_DIVISOR, DELAY_NS_MAX);
+	linger->end_ns = now_ns + delay_ns;
 }
 
 uint64_t

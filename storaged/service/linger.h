@@ -25,15 +25,16 @@ struct linger_writers {
 struct linger {
 	struct linger_writers arrived; /* for the next group */
 	struct linger_writers awaited;
+	uint64_t sync_ns; /* an estimate; 0 before the first group */
 	uint64_t end_ns;
 };
 
 /* A batch of this writer has joined the next group. */
 void linger_add(struct linger *linger, uint64_t writer);
 
-/* That group is answered. It took `took_ns`, of which `cpu_ns` were work. */
-void linger_end_group(
-    struct linger *linger, uint64_t took_ns, uint64_t cpu_ns, uint64_t now_ns);
+/* That group is answered. Committing its `commands` took `took_ns`. */
+void linger_end_group(struct linger *linger, uint64_t took_ns,
+    uint64_t commands, uint64_t now_ns);
 
 /* Returns how much longer the next group should wait. */
 uint64_t linger_delay_ns(const struct linger *linger, uint64_t now_ns);

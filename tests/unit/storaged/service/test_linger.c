@@ -6,13 +6,13 @@
 
 /* Writers 1 and 2 were just answered, and 3 arrived during their sync. */
 static struct linger
-after_group(uint64_t took_ns, uint64_t cpu_ns)
+after_group(uint64_t took_ns, uint64_t commands)
 {
 	struct linger linger = {0};
 
 	linger_add(&linger, 1);
 	linger_add(&linger, 2);
-	linger_end_group(&linger, took_ns, cpu_ns, NOW_NS);
+	linger_end_group(&linger, took_ns, commands, NOW_NS);
 	linger_add(&linger, 3);
 	return linger;
 }
@@ -20,7 +20,7 @@ after_group(uint64_t took_ns, uint64_t cpu_ns)
 static void
 a_group_waits_for_the_last_writers(void)
 {
-	struct linger linger = after_group(SYNC_NS, 0);
+	struct linger linger = after_group(SYNC_NS, 2);
 
 	linger_add(&linger, 1);
 	CU_ASSERT_EQUAL(linger_delay_ns(&linger, NOW_NS), SYNC_NS / 3);
@@ -31,10 +31,10 @@ a_group_waits_for_the_last_writers(void)
 static void
 a_writer_that_stays_away_delays_one_group(void)
 {
-	struct linger linger = after_group(SYNC_NS, 0);
+	struct linger linger = after_group(SYNC_NS, 2);
 
 	CU_ASSERT_EQUAL(linger_delay_ns(&linger, NOW_NS + SYNC_NS / 3), 0);
-	linger_end_group(&linger, SYNC_NS, 0, NOW_NS);
+	linger_end_group(&linger, SYNC_NS, 2, NOW_NS);
 	linger_add(&linger, 3);
 	CU_ASSERT_EQUAL(linger_delay_ns(&linger, NOW_NS), 0);
 }
@@ -42,8 +42,8 @@ a_writer_that_stays_away_delays_one_group(void)
 static void
 a_fast_disk_or_a_busy_store_does_not_wait(void)
 {
-	struct linger fast = after_group(SYNC_NS / 15, 0);
-	struct linger busy = after_group(SYNC_NS, SYNC_NS / 2);
+	struct linger fast = after_group(SYNC_NS / 15, 2);
+	struct linger busy = after_group(SYNC_NS, 100);
 
 	CU_ASSERT_EQUAL(linger_delay_ns(&fast, NOW_NS), 0);
 	CU_ASSERT_EQUAL(linger_delay_ns(&busy, NOW_NS), 0);
