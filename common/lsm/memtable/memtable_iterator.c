@@ -432,10 +432,12 @@ show(struct memtable_iterator *it, struct slice last, struct error *err)
 		const struct memtable_node *node =
 		    memtable_map_at(it->map, *top->at);
 
-		if (UNLIKELY(!memtable_map_version(it->map, node,
-			it->sequence_max, &it->base.entry, &visible)) &&
-		    memtable_map_part(it->map, node, it->sequence_max,
-			&it->copy, &it->base.entry, &visible, err) != STATUS_OK)
+		if (UNLIKELY(!memtable_map_version(it->map,
+			memtable_node_start(node), it->sequence_max,
+			&it->base.entry, &visible)) &&
+		    memtable_map_part(it->map, memtable_node_start(node),
+			it->sequence_max, &it->copy, &it->base.entry, &visible,
+			err) != STATUS_OK)
 			return err->code == STATUS_UNAVAILABLE &&
 				is_beyond_bound(it, top->key)
 			    ? STATUS_OK
@@ -585,10 +587,11 @@ memtable_iterator_sample(struct iterator *base, uint64_t random,
 	if (!memtable_map_key(it->map, run->nodes[rank], &out->key))
 		return damaged(it, err);
 	node = memtable_map_at(it->map, run->nodes[rank]);
-	if (!memtable_map_version(
-		it->map, node, it->sequence_max, out, &is_visible) &&
-	    memtable_map_part(it->map, node, it->sequence_max, &it->copy, out,
-		&is_visible, err) != STATUS_OK)
+	if (!memtable_map_version(it->map, memtable_node_start(node),
+		it->sequence_max, out, &is_visible) &&
+	    memtable_map_part(it->map, memtable_node_start(node),
+		it->sequence_max, &it->copy, out, &is_visible,
+		err) != STATUS_OK)
 		return err->code;
 	if (is_visible)
 		*found = LOOKUP_FOUND;

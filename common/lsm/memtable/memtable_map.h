@@ -24,6 +24,7 @@
 struct buffer;
 struct file;
 struct memtable_pin;
+struct memtable_shortcuts;
 
 struct memtable_reader {
 	const uint8_t *base;
@@ -35,6 +36,7 @@ struct memtable_reader {
 	const struct memtable_header *header;
 	const _Atomic uint64_t *buckets;
 	bool is_recycling;
+	struct memtable_shortcuts *shortcuts; /* owned; may be NULL */
 	/* Owned. NULL unless another process may recycle versions. */
 	struct file *file;
 	TAILQ_HEAD(memtable_pins, memtable_pin) pins; /* oldest first */
@@ -137,17 +139,22 @@ memtable_map_entry(const struct memtable_reader *map, uint64_t tag,
 	    memtable_map_holds(map, bytes, size);
 }
 
+/* Where a reader enters a node's versions: an offset, with MEMTABLE_PART. */
+static inline uint32_t
+memtable_node_start(const struct memtable_node *node)
+{
+	return atomic_load_explicit(&node->newest, memory_order_acquire);
+}
+
 /*
- * Finds the newest version of `node` up to `sequence_max` and puts all but
+ * Finds the newest version up to `sequence_max` from `start`, and puts all but
  * the key into *out. *found is false when there is none. Fails for a part too.
  */
 static inline bool
-memtable_map_version(const struct memtable_reader *map,
-    const struct memtable_node *node, uint64_t sequence_max, struct entry *out,
-    bool *found)
+memtable_map_version(const struct memtable_reader *map, uint32_t start,
+    uint64_t sequence_max, struct entry *out, bool *found)
 {
-	uint32_t offset =
-	    atomic_load_explicit(&node->newest, memory_order_acquire);
+	uint32_t offset = start;
 	const struct memtable_version *version = memtable_map_at(map, offset);
 
 	*found = false;
@@ -174,9 +181,16 @@ memtable_map_version(const struct memtable_reader *map,
  * Call where memtable_map_version() has failed. Does the same for a part, whose
  * value it may put into `copy`. Any other node is damaged.
  */
-enum status memtable_map_part(const struct memtable_reader *map,
-    const struct memtable_node *node, uint64_t sequence_max,
-    struct buffer *copy, struct entry *out, bool *found,
+enum status memtable_map_part(const struct memtable_reader *map, uint32_t start,
+    uint64_t sequence_max, struct buffer *copy, struct entry *out, bool *found,
     struct error *err) MUST_CHECK;
+
+/* Returns true if no byte read so far at this sequence was recycled. */
+bool memtable_map_is_intact(
+    const struct memtable_reader *map, uint64_t sequence_max);
+
+/* Like memtable_node_start(), but skips most versions above `sequence_max`. */
+uint32_t memtable_shortcuts_start(const struct memtable_reader *map,
+    const struct memtable_node *node, uint64_t sequence_max);
 
 #endif

@@ -6,12 +6,11 @@
 #include "common/lsm/memtable/memtable_map.h"
 
 /*
- * Returns true if no byte that was read so far at this sequence was recycled.
- * The writer raises the word before it touches such a byte, as in a seqlock.
+ * The writer raises the word before it recycles a byte, as in a seqlock.
  * GCC refuses an inlined fence under ThreadSanitizer.
  */
-static __attribute__((noinline)) bool
-is_intact(const struct memtable_reader *map, uint64_t sequence_max)
+__attribute__((noinline)) bool
+memtable_map_is_intact(const struct memtable_reader *map, uint64_t sequence_max)
 {
 	atomic_thread_fence(memory_order_acquire);
 	return atomic_load_explicit(&map->header->recycled_sequence,
@@ -44,7 +43,7 @@ find_version(const struct memtable_reader *map, uint32_t offset,
 		offset = shared->older;
 		if (offset == 0)
 			return true;
-		if (!is_intact(map, sequence_max))
+		if (!memtable_map_is_intact(map, sequence_max))
 			return false;
 	}
 	return false;
@@ -76,18 +75,16 @@ copy_version(const struct memtable_reader *map, uint32_t offset,
 }
 
 enum status
-memtable_map_part(const struct memtable_reader *map,
-    const struct memtable_node *node, uint64_t sequence_max,
-    struct buffer *copy, struct entry *out, bool *found, struct error *err)
+memtable_map_part(const struct memtable_reader *map, uint32_t start,
+    uint64_t sequence_max, struct buffer *copy, struct entry *out, bool *found,
+    struct error *err)
 {
-	uint32_t newest =
-	    atomic_load_explicit(&node->newest, memory_order_acquire);
-	bool is_part = map->is_recycling && (newest & MEMTABLE_PART) != 0;
+	bool is_part = map->is_recycling && (start & MEMTABLE_PART) != 0;
 	bool is_valid = is_part &&
 	    copy_version(
-		map, newest & ~MEMTABLE_PART, sequence_max, copy, out, found);
+		map, start & ~MEMTABLE_PART, sequence_max, copy, out, found);
 
-	if (is_part && !is_intact(map, sequence_max))
+	if (is_part && !memtable_map_is_intact(map, sequence_max))
 		return error_set(err, STATUS_UNAVAILABLE,
 		    "the collection changed while it was being read; try "
 		    "again");

@@ -74,6 +74,7 @@ memtable_map_init(
 	map->span = (uint32_t)(size_bytes / MEMTABLE_UNIT_BYTES) -
 	    MEMTABLE_FIXED_UNITS_MAX + 1 - map->first;
 	map->is_recycling = header->version == MEMTABLE_VERSION_RECYCLING;
+	map->shortcuts = NULL;
 	map->file = NULL;
 	TAILQ_INIT(&map->pins);
 	map->locked_sequence = UINT64_MAX;
@@ -128,6 +129,7 @@ memtable_reader_close(struct memtable_reader *reader)
 	CHECK(TAILQ_EMPTY(&reader->pins));
 	file_unmap((void *)(uintptr_t)reader->base, reader->size_bytes);
 	file_close(reader->file);
+	mem_free(reader->shortcuts);
 	mem_free(reader);
 }
 
@@ -138,13 +140,13 @@ memtable_reader_needs_pins(const struct memtable_reader *reader)
 }
 
 static __attribute__((noinline)) enum status
-get_part(const struct memtable_reader *reader, const struct memtable_node *node,
+get_part(const struct memtable_reader *reader, uint32_t start,
     uint64_t sequence_max, struct buffer *copy, struct entry *out,
     enum lookup *found, struct error *err)
 {
 	bool is_visible;
 
-	if (memtable_map_part(reader, node, sequence_max, copy, out,
+	if (memtable_map_part(reader, start, sequence_max, copy, out,
 		&is_visible, err) != STATUS_OK)
 		return err->code;
 	if (is_visible)
@@ -179,10 +181,13 @@ memtable_reader_get(const struct memtable_reader *reader,
 		if (UNLIKELY(node->next >= offset))
 			return damaged(reader, "invalid node chain", err);
 	}
+	offset = UNLIKELY(reader->shortcuts != NULL)
+	    ? memtable_shortcuts_start(reader, node, query->sequence_max)
+	    : memtable_node_start(node);
 	if (UNLIKELY(!memtable_map_version(
-		reader, node, query->sequence_max, out, &visible)))
+		reader, offset, query->sequence_max, out, &visible)))
 		return get_part(
-		    reader, node, query->sequence_max, copy, out, found, err);
+		    reader, offset, query->sequence_max, copy, out, found, err);
 	if (visible)
 		*found = LOOKUP_FOUND;
 	return STATUS_OK;

@@ -90,6 +90,12 @@ enum status memtable_reader_get(const struct memtable_reader *reader,
     const struct memtable_query *query, struct buffer *copy, struct entry *out,
     enum lookup *found, struct error *err) MUST_CHECK;
 
+/*
+ * Speeds up a series of gets at rising, old sequences. From then on, only one
+ * thread may call memtable_reader_get(). Not for a writer's own reader.
+ */
+void memtable_reader_use_shortcuts(struct memtable_reader *reader);
+
 /* Lets the cache line come that a get of a key with this hash begins with. */
 void
 memtable_reader_prefetch(const struct memtable_reader *reader, uint64_t hash);

@@ -4,7 +4,9 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
+#include "common/lsm/memtable/memtable_reader.h"
 #include "common/lsm/view/control_history.h"
+#include "common/lsm/view/view_private.h"
 #include "common/lsm/view/view_reader_private.h"
 #include "common/os/bus_guard.h"
 
@@ -87,6 +89,8 @@ add_span(struct view_history *history)
 	const struct span span = {view_reader_pin(current), find_first(current),
 	    view_reader_sequence(current)};
 
+	for (size_t i = 0; i < current->view->description.memtable_count; i++)
+		memtable_reader_use_shortcuts(current->view->memtables[i]);
 	move_pin(history, &span);
 	while (history->count > 0 &&
 	    span.first <= u64_max(history->spans[history->count - 1].first,

@@ -1,6 +1,6 @@
 /*
  * view_private - an open view, as its own parts see it: opening and sharing
- * (view), lookups (view_find).
+ * (view), lookups (view_find), and its readers.
  */
 #ifndef COMMON_LSM_VIEW_VIEW_PRIVATE_H
 #define COMMON_LSM_VIEW_VIEW_PRIVATE_H
