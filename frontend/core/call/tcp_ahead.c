@@ -11,6 +11,9 @@
 /* Digits of a key's size. */
 #define RESP_DIGITS_MAX 5
 
+/* A shared connection has other commands between its GETs. */
+#define SKIPPED_LINES_MAX 64U
+
 static bool
 is_resp_get(const uint8_t *at)
 {
@@ -19,19 +22,56 @@ is_resp_get(const uint8_t *at)
 	    memcmp(at + 11, "\r\n$", 3) == 0;
 }
 
+/* Takes a line such as "$3". Returns what follows it, or NULL. */
+static const uint8_t *
+take_size(const uint8_t *at, const uint8_t *end, uint8_t type, size_t *size)
+{
+	const uint8_t *digit = at + 1;
+
+	if (end - at < RESP_DIGITS_MAX + 3 || *at != type)
+		return NULL;
+	*size = 0;
+	while (*digit >= '0' && *digit <= '9' && digit <= at + RESP_DIGITS_MAX)
+		*size = *size * 10 + (size_t)(*digit++ - '0');
+	return *digit == '\r' ? digit + 2 : NULL;
+}
+
+/* Returns the end of a command, or `end` if it exceeds the input or *budget. */
+static const uint8_t *
+skip_command(const uint8_t *at, const uint8_t *end, size_t *budget)
+{
+	size_t count;
+	size_t size;
+
+	at = take_size(at, end, '*', &count);
+	if (at == NULL || count >= *budget)
+		return end;
+	for (*budget -= count + 1; count > 0; count--) {
+		at = take_size(at, end, '$', &size);
+		if (at == NULL || (size_t)(end - at) < size + 2)
+			return end;
+		at += size + 2;
+	}
+	return at;
+}
+
 size_t
 tcp_ahead_resp(struct slice input, struct slice *keys)
 {
 	const uint8_t *at = input.data;
 	const uint8_t *end = at + input.size;
+	size_t budget = SKIPPED_LINES_MAX;
 	size_t count = 0;
 
 	while (count < TCP_PREFETCH_MAX &&
-	    end - at > RESP_HEAD_BYTES + RESP_DIGITS_MAX + 2 &&
-	    is_resp_get(at)) {
+	    end - at > RESP_HEAD_BYTES + RESP_DIGITS_MAX + 2) {
 		const uint8_t *digit = at + RESP_HEAD_BYTES;
 		size_t size = 0;
 
+		if (!is_resp_get(at)) {
+			at = count > 0 ? skip_command(at, end, &budget) : end;
+			continue;
+		}
 		while (*digit >= '0' && *digit <= '9' &&
 		    digit < at + RESP_HEAD_BYTES + RESP_DIGITS_MAX)
 			size = size * 10 + (size_t)(*digit++ - '0');

@@ -17,7 +17,8 @@
 
 /*
  * Finds the keys of the GETs with which `input` begins, one after the other;
- * at most TCP_PREFETCH_MAX. Returns how many.
+ * at most TCP_PREFETCH_MAX. Returns how many. In RESP, a few other commands may
+ * be between them.
  */
 size_t tcp_ahead_resp(struct slice input, struct slice *keys);
 size_t tcp_ahead_frame(struct slice input, struct slice *keys);

@@ -21,6 +21,7 @@ gets_that_follow_one_another_are_found(void)
 
 	CU_ASSERT_EQUAL(resp_keys("*2\r\n$3\r\nGET\r\n$3\r\nabc\r\n"
 				  "*2\r\n$3\r\nget\r\n$1\r\nx\r\n"
+				  "*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n"
 				  "*2\r\n$3\r\nGeT\r\n$2\r\n\r\n\r\n"
 				  "*1\r\n$4\r\nPING\r\n",
 			    keys),
@@ -124,6 +125,7 @@ keys_lie_in_the_input_whatever_it_is(void)
 
 	buffer_printf(&inputs[0],
 	    "*2\r\n$3\r\nGET\r\n$6\r\nabcdef\r\n"
+	    "*2\r\n$4\r\nINCR\r\n$6\r\nabcdef\r\n"
 	    "*2\r\n$3\r\nGET\r\n$12\r\nabcdefabcdef\r\n");
 	frame_request_encode(&inputs[1], &request);
 	frame_request_encode(&inputs[1], &request);
