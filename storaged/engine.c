@@ -224,6 +224,12 @@ engine_is_from_this_release(const struct engine *engine)
 	    engine->config.options.data_directory, STORE_CREATED_0_7_NAME);
 }
 
+uint64_t
+engine_sequence(const struct engine *engine)
+{
+	return commit_point(engine->commit)->sequence;
+}
+
 void
 engine_log_state(const struct engine *engine, struct engine_log_state *out)
 {

@@ -94,6 +94,9 @@ struct engine_log_state {
 
 void engine_log_state(const struct engine *engine, struct engine_log_state *);
 
+/* Returns only the `sequence` of that state. */
+uint64_t engine_sequence(const struct engine *engine);
+
 /*
  * Returns true if 0.6.0 or later has created the store, and it has neither a
  * format feature nor a key. It may then start with rules above the floor.

@@ -11,6 +11,12 @@
 /* Frontends take about this long for a reply and its client's next request. */
 #define NS_PER_COMMAND 25000U
 
+bool
+linger_is_active(const struct linger *linger)
+{
+	return linger->sync_ns >= SYNC_NS_MIN;
+}
+
 void
 linger_add(struct linger *linger, uint64_t writer)
 {
@@ -36,8 +42,7 @@ linger_end_group(
 	delay_ns = u64_min(linger->sync_ns / DELAY_DIVISOR, DELAY_NS_MAX);
 	linger->awaited.count = 0;
 	/* The writers of a larger group would not be back in time. */
-	if (linger->sync_ns >= SYNC_NS_MIN &&
-	    commands * NS_PER_COMMAND < delay_ns)
+	if (linger_is_active(linger) && commands * NS_PER_COMMAND < delay_ns)
 		linger->awaited = linger->arrived;
 	linger->arrived.count = 0;
 	linger->end_ns = now_ns + delay_ns;

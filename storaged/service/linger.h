@@ -10,6 +10,7 @@
 #ifndef STORAGED_SERVICE_LINGER_H
 #define STORAGED_SERVICE_LINGER_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -28,6 +29,9 @@ struct linger {
 	uint64_t sync_ns; /* an estimate; 0 before the first group */
 	uint64_t end_ns;
 };
+
+/* Returns false while syncs are so short that no writer is awaited. */
+bool linger_is_active(const struct linger *linger);
 
 /* A batch of this writer has joined the next group. */
 void linger_add(struct linger *linger, uint64_t writer);

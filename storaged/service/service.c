@@ -86,27 +86,18 @@ reply_error(struct ipc_request *request, const struct error *err)
 	ipc_request_reply(request, err->code, slice_of_string(err->text));
 }
 
-static uint64_t
-applied_sequence(const struct service *service)
-{
-	struct engine_log_state state;
-
-	engine_log_state(service->engine, &state);
-	return state.sequence;
-}
-
 static enum status
 commit_group(struct service *service, size_t count, struct error *err)
 {
 	uint64_t begun_ns = clock_monotonic_ns(&clock_system);
-	uint64_t before = applied_sequence(service);
+	uint64_t before = engine_sequence(service->engine);
 	enum status status = store_floor_write(
 	    &service->floor, service->engine, service->requests, count, err);
 	uint64_t now_ns = clock_monotonic_ns(&clock_system);
 
 	loop_timer_stop(service->linger_timer);
 	linger_end_group(&service->linger, now_ns - begun_ns,
-	    applied_sequence(service) - before, now_ns);
+	    engine_sequence(service->engine) - before, now_ns);
 	return status;
 }
 
@@ -188,7 +179,7 @@ add_write(
 	    .reply = reply,
 	};
 	service->writes[service->write_count++] = request;
-	if (!service->replicated &&
+	if (linger_is_active(&service->linger) &&
 	    batch_decode_origin(payload, &origin, &ignored) == STATUS_OK)
 		linger_add(&service->linger, u64_load(origin.writer));
 }
