@@ -53,7 +53,7 @@ add_places(const struct memtable_reader *map, struct chain *chain,
 			if (chain->node != node)
 				chain->count = 0;
 			chain->node = node;
-			/* A place from recycled memory would mislead later reads. */
+			/* Recycled memory would mislead later reads. */
 			if (chain->count == PLACES_MAX ||
 			    !memtable_map_is_intact(map, sequence_max))
 				return;
