@@ -271,7 +271,7 @@ run_script(struct script_round *round, const struct script_request *request,
 	}
 	reader.only_reads =
 	    request->only_reads || (flags & SCRIPT_FLAG_NO_WRITES) != 0;
-	reader.is_multi = false;
+	reader.is_multi = reader.is_exec = false;
 	reader.is_resp3 = false;
 	reader.called = request->reports_calls ? &round->called : NULL;
 	script_commands_begin(round->commands, &reader);
