@@ -269,6 +269,8 @@ consume_feed(struct trackers *trackers, unsigned count_max,
 	unsigned count = 0;
 
 	while (count < count_max && watcher_next(trackers->watcher, &event)) {
+		/* The ACL may have changed just before this event. */
+		trackers->front->is_fresh = false;
 		take_event(trackers, &event);
 		session_limit_events(trackers->front, writing);
 		count++;
