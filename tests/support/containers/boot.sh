@@ -7,8 +7,6 @@ root=$1/root
 mount -t tmpfs -o size=1g box "$1"
 mkdir "$1/upper" "$1/work" "$root"
 mount -t overlay -o "lowerdir=/,upperdir=$1/upper,workdir=$1/work" box "$root"
-mkdir -p "$root$2"
-mount --bind "$2" "$root$2"
 mount -t proc proc "$root/proc"
 mount -t sysfs sysfs "$root/sys"
 mount -t cgroup2 cgroup2 "$root/sys/fs/cgroup"
@@ -16,6 +14,9 @@ for folder in dev run tmp; do
 	mount -t tmpfs -o mode=755 none "$root/$folder"
 done
 chmod 1777 "$root/tmp"
+# The checkout may be under /tmp.
+mkdir -p "$root$2"
+mount --bind "$2" "$root$2"
 for device in null zero full random urandom tty; do
 	: >"$root/dev/$device"
 	mount --bind "/dev/$device" "$root/dev/$device"
