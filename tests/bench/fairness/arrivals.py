@@ -14,6 +14,7 @@ from support.clients.resp_client import connect, encode
 KEYS = 10000
 # The last bytes of the reply to a SET, and to a GET.
 ENDINGS = b"K\r\n", VALUE[-1:].encode() + b"\r\n"
+SCRIPT = ("EVAL", "redis.call('INCR', KEYS[1]) return {ok = 'OK'}", 1, "calls")
 
 
 class Load(NamedTuple):
@@ -22,12 +23,15 @@ class Load(NamedTuple):
     write_share: float
     connections: int = 50
     frontends: int = 1
+    is_script: bool = False
 
 
 LOADS = {
     "shared": Load("GET and SET on one connection, 2,000/s", 2000, 0.5, 1),
     "set-4": Load("SET, 4,000/s, four frontends", 4000, 1, frontends=4),
     "set-1": Load("SET, 4,000/s, one frontend", 4000, 1),
+    "scripts-4": Load("a script on one key, 1,000/s, four frontends", 1000, 1,
+                      frontends=4, is_script=True),
     "get": Load("GET, 10,000/s", 10000, 0),
 }
 
@@ -44,7 +48,8 @@ def draw_requests(load: Load, seconds: float, seed: int) -> collections.deque:
     while (due := due + chance.expovariate(load.rate)) < seconds:
         key = chance.randrange(KEYS)
         requests.append((due, len(requests) % load.connections, encode(
-            ("SET", key, VALUE) if chance.random() < load.write_share
+            SCRIPT if load.is_script
+            else ("SET", key, VALUE) if chance.random() < load.write_share
             else ("GET", key))))
     return requests
 

@@ -17,10 +17,11 @@ def median_of(rounds: list[Result], field: str) -> float:
 
 
 def format_ratio(ours: list[float], theirs: list[float]) -> str:
-    """Shows the median of the rounds' ratios, and their range."""
+    """Shows the ratio of the medians, and the range of the rounds' ratios."""
     ratios = [a / b for a, b in zip(ours, theirs)]
     return "%.2f (%.2f to %.2f)" % (
-        statistics.median(ratios), min(ratios), max(ratios))
+        statistics.median(ours) / statistics.median(theirs),
+        min(ratios), max(ratios))
 
 
 def ratio_cells(results: Rounds,
