@@ -5,6 +5,7 @@ import functools
 import hashlib
 import os
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -12,6 +13,7 @@ from pathlib import Path
 from release.table import PATH as TABLE, Row
 
 DIRECTORY = "build/checkout"
+MODES = "release", "optimized", "asan", "tsan", "fuzz"
 MANUAL = re.compile(r"docs/.*|.*\.md")
 READS_MANUAL = re.compile(r"support\.docs|docs/")
 ONE_TEST = re.compile(r"tests/(.*/test_\w+)(\.c)?")
@@ -40,6 +42,13 @@ def resolve_commit(revision: str) -> str:
     return git("rev-parse", "--verify", (revision or "HEAD") + "^{commit}")
 
 
+def remove_programs() -> None:
+    """make would keep a program whose rule was renamed or deleted."""
+    for mode in MODES:
+        for name in "bin", "tests":
+            shutil.rmtree(Path("build", mode, name), ignore_errors=True)
+
+
 def enter_checkout(commit: str) -> None:
     """Changes the working directory. Earlier builds there are kept. The
     caller must hold the checkout's lock."""
@@ -56,6 +65,7 @@ def enter_checkout(commit: str) -> None:
         "--unshallow" if is_shallow else "--update-shallow", origin, commit)
     # make does not notice new flags. Without its index, git rewrites all files.
     if git("diff", "--cached", "--name-only", commit, "--", "Makefile", "*.mk"):
+        remove_programs()
         Path(".git/index").unlink(missing_ok=True)
     git("checkout", "--quiet", "--force", "-B", "checked", commit)
     git("clean", "--quiet", "--force", "-d")
