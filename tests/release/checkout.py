@@ -49,6 +49,13 @@ def remove_programs() -> None:
             shutil.rmtree(Path("build", mode, name), ignore_errors=True)
 
 
+def backdate_future_builds() -> None:
+    """After the clock was set back, make would take them to be up to date."""
+    if os.path.isdir("build"):
+        subprocess.run(["find", "build", "-type", "f", "-newermt", "now",
+                        "-exec", "touch", "--date=@1", "{}", "+"], check=True)
+
+
 def enter_checkout(commit: str) -> None:
     """Changes the working directory. Earlier builds there are kept. The
     caller must hold the checkout's lock."""
@@ -67,6 +74,7 @@ def enter_checkout(commit: str) -> None:
     if git("diff", "--cached", "--name-only", commit, "--", "Makefile", "*.mk"):
         remove_programs()
         Path(".git/index").unlink(missing_ok=True)
+    backdate_future_builds()
     git("checkout", "--quiet", "--force", "-B", "checked", commit)
     git("clean", "--quiet", "--force", "-d")
 
