@@ -13,6 +13,7 @@ ROW = re.compile(r"([\w-]+/[\w.-]+) +(\w+) +(release|optimized|asan|tsan|-) +"
 ATTRIBUTE = re.compile(r"(expect|inputs) +(\S+) +(\S.*)")
 SIZES = re.compile(r"\{([^{|}]*)\|([^{|}]*)\}")
 ASSIGNMENT = re.compile(r'(?<!\S)([A-Z]\w*)=("[^"]*"|\S*)')
+QUOTED = re.compile(r""""[^"]*"|'[^']*'""")
 
 
 @dataclasses.dataclass
@@ -53,6 +54,13 @@ def select_rows(rows: list[Row], selectors: list[str]) -> list[Row]:
     return [row for row in rows if row.name in names]
 
 
+def require_one_program(name: str, command: str) -> None:
+    """The shell would skip a second command, or hide the first one's code."""
+    if re.search("[;&|]", QUOTED.sub("", SIZES.sub(r"\1 \2", command))):
+        sys.exit("%s: the row %s must run one program, without ;, & or |" % (
+            PATH, name))
+
+
 def read_rows() -> list[Row]:
     rows: list[Row] = []
     text = re.sub(r"(?m)^#.*", "", PATH.read_text("utf-8-sig"))
@@ -69,6 +77,7 @@ def read_rows() -> list[Row]:
             name, group, mode, seconds, runs, needs, command = match.groups()
             if any(row.name == name for row in rows):
                 sys.exit("%s: two rows are named %s" % (PATH, name))
+            require_one_program(name, command)
             rows.append(Row(name, group, mode, int(seconds), runs,
                             [] if needs == "-" else needs.split(","), command))
         else:
