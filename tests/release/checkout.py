@@ -12,7 +12,6 @@ from pathlib import Path
 
 from release.table import PATH as TABLE, Row
 
-DIRECTORY = "build/checkout"
 MODES = "release", "optimized", "asan", "tsan", "fuzz"
 MANUAL = re.compile(r"docs/.*|.*\.md")
 READS_MANUAL = re.compile(r"support\.docs|docs/")
@@ -56,16 +55,16 @@ def backdate_future_builds() -> None:
                         "-exec", "touch", "--date=@1", "{}", "+"], check=True)
 
 
-def enter_checkout(commit: str) -> None:
+def enter_checkout(directory: str, commit: str) -> None:
     """Changes the working directory. Earlier builds there are kept. The
     caller must hold the checkout's lock."""
     origin = os.getcwd()
     # A killed git leaves these behind.
-    for lock in Path(DIRECTORY, ".git").rglob("*.lock"):
+    for lock in Path(directory, ".git").rglob("*.lock"):
         lock.unlink()
     # Unlike a clone, these steps can be repeated after a kill.
-    git("init", "--quiet", DIRECTORY)
-    os.chdir(DIRECTORY)
+    git("init", "--quiet", directory)
+    os.chdir(directory)
     # The origin may have been deepened, in order to build old releases.
     is_shallow = os.path.exists(".git/shallow")
     git("fetch", "--quiet", "--no-auto-gc",
@@ -82,10 +81,10 @@ def enter_checkout(commit: str) -> None:
 def require_unchanged(commit: str) -> None:
     """Ends the run if its results would no longer apply to the commit."""
     if not os.path.exists(".git"):
-        sys.exit("%s was removed during the run." % DIRECTORY)
+        sys.exit("The checkout was removed during the run.")
     if changed := git("diff", "--name-only", commit, "--"):
         sys.exit("These files in %s changed during the run. The next run "
-                 "restores them.\n%s" % (DIRECTORY, changed))
+                 "restores them.\n%s" % (os.getcwd(), changed))
 
 
 @functools.cache

@@ -81,8 +81,10 @@ def report_states(rows: list[Row], runner: Runner, sources: str) -> bool:
 
 def run_release(options: argparse.Namespace) -> bool:
     commit = resolve_commit(options.commit)
-    lock = acquire_lock("checkout")
-    enter_checkout(commit)
+    # A query of the state must neither wait for a run nor change its files.
+    name = "checkout" if options.minutes > 0 else "query-checkout"
+    lock = acquire_lock(name)
+    enter_checkout("build/" + name, commit)
     rows = select_rows(read_rows(), options.only)
     environment = {name: value for name, value in os.environ.items()
                    if MACHINE_VARIABLES.fullmatch(name)}
