@@ -40,8 +40,9 @@ rm -rf "$kept"
 tests/fuzz/corpus.py unpack "$kept" $targets || exit 1
 printf '%s\n' $targets |
     xargs -P 2 -I{} "$0" "$build" "$seconds" --one {} | tee "$logs/results"
-failed=$(grep -c ^FAIL "$logs/results")
-echo "$(grep -c ^PASS "$logs/results") targets passed, $failed failed"
+passed=$(grep -c ^PASS "$logs/results")
+failed=$(($(echo "$targets" | wc -w) - passed))
+echo "$passed targets passed, $failed failed"
 if [ "$failed" -ne 0 ]; then
 	ls "$findings"
 	exit 1
