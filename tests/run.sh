@@ -177,11 +177,12 @@ run_one() { # PROGRAM[:CASE]
 	fi
 	line="$result $1 ($(($(date +%s) - started)) s, CPU $(cat "$log.cpu") s)"
 	rm -f "$log.cpu"
-	echo "$line" >>"$logs/results"
+	skips=$(report_skips "$log")
+	echo "$line${skips:+ in part}" >>"$logs/results"
 	# One write, so that the reports of parallel tests do not mix.
 	printf '%s\n' "$(
 		echo "$line"
-		report_skips "$log"
+		[ -z "$skips" ] || printf '%s\n' "$skips"
 		[ $result = PASS ] || report_failure "$log"
 		[ $result = PASS ] || grep -a '^PAUSE_AT=' "$log"
 		[ ! -d "$TEST_NODE_LOGS" ] ||

@@ -23,8 +23,8 @@ UNLISTED_UNIT_S = 0.1
 LISTED_UNIT_S = 0.5
 LINE = re.compile(r" *(\d+) +([\d.]+|-) +(quick|heavy|gate|full|alone) +(\S+)"
                   r"(?: +(\S+))?")
-RESULT = re.compile(r"^PASS \S*?tests/([^\s:]+):?(\S*) \((\d+) s, CPU (\S+) s",
-                    re.M)
+RESULT = re.compile(r"^PASS \S*?tests/([^\s:]+):?(\S*) "
+                    r"\((\d+) s, CPU (\S+) s\)( in part)?", re.M)
 
 
 @dataclasses.dataclass
@@ -85,10 +85,13 @@ def record_times(build: str) -> None:
     lines = read_lines()
     listed = {(line.test, line.case): line for line in lines
               if isinstance(line, Entry)}
-    for test, case, seconds, cpu in RESULT.findall(results.read_text()):
+    for test, case, seconds, cpu, in_part in RESULT.findall(
+            results.read_text()):
         is_unit = test.startswith("unit/")
         if entry := listed.get((test, case)):
-            entry.seconds, entry.cpu = int(seconds), cpu
+            # A skipped case may be the one that needs the time.
+            if not in_part or float(cpu) > entry.cpu_seconds():
+                entry.seconds, entry.cpu = int(seconds), cpu
         elif not is_unit or float(cpu) >= LISTED_UNIT_S:
             insert_entry(lines, Entry(
                 int(seconds), cpu, "quick" if is_unit else "full", test, case))

@@ -41,8 +41,10 @@ def runs_unittest(row: Row) -> bool:
 
 
 def print_failure(name: str, reason: str, job: Job) -> None:
+    """Keeps a copy of the log, since the next attempt overwrites it."""
+    log = shutil.copy(job.log, job.log.with_suffix(".failed.log"))
     print("FAIL %s (%.0f s): %s" % (name, job.seconds, reason))
-    print("    command: %s\n    log: %s" % (job.command, job.log))
+    print("    command: %s\n    log: %s" % (job.command, log))
     for line in job.output().splitlines()[-TAIL_LINES:]:
         print("    | " + line[:300])
 
