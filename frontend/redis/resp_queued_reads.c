@@ -149,6 +149,7 @@ run_commands(struct resp *resp, const struct queued_read *read,
 	};
 
 	client.is_resp3 = header->is_resp3;
+	client.muting = RESP_SPEAKS;
 	tcp->reader.view = read->reader;
 	resp->is_replying = true;
 	if (resp_commands[header->row].kind == KIND_EXEC)
