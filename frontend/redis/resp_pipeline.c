@@ -41,6 +41,7 @@ resp_pipeline_count(struct resp *resp, struct request *request)
 		: (resp->call.command->flags & CMD_ENLARGES) != 0)
 		resp->enlarging_batch = batch;
 	if ((server->batch_arguments > PIPELINE_ARGUMENTS_MAX ||
+		(resp->call.command->flags & CMD_ADMIN) != 0 ||
 		resp->pending_arguments >
 		    2 * (size_t)write_client_share(client)) &&
 	    !request->is_last)

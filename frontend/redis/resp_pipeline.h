@@ -39,14 +39,15 @@ void resp_pipeline_count(struct resp *resp, struct request *request);
 /*
  * At the limit, makes the client wait for the result of this write, so each
  * client adds at most one more. A request that was submitted to a script worker
- * is not in the batch.
+ * is not in the batch. The client also waits after an administrative write,
+ * such as ACL SETUSER, because that applies to its next request.
  */
 static inline void
 resp_pipeline_limit(
     struct resp *resp, struct request *request, enum answer answer)
 {
 	if (UNLIKELY(resp->call.count > PIPELINE_ARGUMENTS_FEW ||
-		(resp->call.command->flags & CMD_ENLARGES) != 0 ||
+		(resp->call.command->flags & (CMD_ENLARGES | CMD_ADMIN)) != 0 ||
 		resp->queued_arguments > 0) &&
 	    answer == ANSWER_QUEUED)
 		resp_pipeline_count(resp, request);
