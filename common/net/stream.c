@@ -329,6 +329,10 @@ on_ready(void *context, unsigned ready)
 		interest_update(stream);
 		return;
 	}
+	/* Otherwise the input could grow faster than the turns consume it. */
+	if (UNLIKELY(stream->wants_turn) &&
+	    stream_input(stream).size >= NET_READ_BYTES)
+		return;
 	if (UNLIKELY(stream->net->options.cipher != NULL) &&
 	    !stream->is_ready && handshake_must_wait(stream))
 		interest_update(stream);
