@@ -56,6 +56,12 @@ stream_source_expand(
 	STAILQ_CONCAT(&stream->sources, &later);
 }
 
+size_t
+stream_source_bytes(const struct stream *stream)
+{
+	return stream->source_bytes;
+}
+
 void
 stream_source_resume(struct stream *stream, struct stream_source *source)
 {

@@ -69,6 +69,9 @@ void stream_source_insert(
 void stream_source_expand(
     struct stream *stream, void (*write)(void *context), void *context);
 
+/* Returns the sum of the sources' `memory_bytes`. */
+size_t stream_source_bytes(const struct stream *stream);
+
 /* Continues with a source that has returned SOURCE_WAITING. */
 void stream_source_resume(struct stream *stream, struct stream_source *source);
 

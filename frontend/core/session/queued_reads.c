@@ -8,6 +8,7 @@
 #include "common/codec/append.h"
 #include "common/lsm/view/view_history.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/net/stream_spool.h"
 #include "common/os/clock.h"
 #include "common/shard/slot_table.h"
 #include "frontend/core/session/reply_source.h"
@@ -30,6 +31,14 @@
 
 /* By how much the replies of one turn may exceed those of their trials. */
 #define EXCESS_BYTES_MAX (4U << 20U)
+
+/*
+ * A postponed read counts as an unread reply of SNAPSHOT_BYTES, however small
+ * its reply is. They must not exhaust the limit of a client that reads only
+ * when it has sent its whole pipeline. So beyond this, no more reads are
+ * queued, and slow ones run without waiting for the client.
+ */
+#define POSTPONED_BYTES_MAX (1U << 20U)
 
 /* Postponing a quicker read would take about as long as running it. */
 #define SLOW_READ_NS 30000U
@@ -166,6 +175,7 @@ has_room(struct session *session, const struct request *request)
 	    pending_writes_has_room(&session->writes, size) &&
 	    session->writes.count < write_client_share(front->write_client) &&
 	    session->replies.old_bytes < EXPECTED_BYTES_MAX &&
+	    stream_source_bytes(session->stream) < POSTPONED_BYTES_MAX &&
 	    write_client_has_room(front->write_client) &&
 	    !write_status_is_short(
 		front->write_status, loop_now_ms(front->loop));
@@ -346,6 +356,9 @@ run_within_turn(struct session *session, const struct queued_read *read,
 	    (turn->excess_bytes > EXCESS_BYTES_MAX ||
 		session->spent_turn_ns == now_ns)) {
 		postpone(session, read);
+		if (turn->excess_bytes <= EXCESS_BYTES_MAX &&
+		    stream_source_bytes(session->stream) >= POSTPONED_BYTES_MAX)
+			stream_spool_sources(session->stream);
 		return;
 	}
 	now_ns = clock_monotonic_ns(&clock_system);
