@@ -257,7 +257,10 @@ find_free(struct script_client *client)
 	return found;
 }
 
-/* Moves the calls of connections that had their share to the queue's end. */
+/*
+ * Moves the calls of connections that had their share in the last round to the
+ * queue's end, and notes which connections are waiting.
+ */
 static void
 rotate(struct script_client *client)
 {
@@ -268,6 +271,8 @@ rotate(struct script_client *client)
 	TAILQ_INIT(&served);
 	for (; call != NULL; call = next) {
 		next = TAILQ_NEXT(call, link);
+		script_turns_note_call(&client->turns, call->resp->client.id,
+		    loop_now_ms(client->loop));
 		if (call->resp->scripts.full_round != client->last_round)
 			continue;
 		TAILQ_REMOVE(&client->waiting, call, link);
@@ -282,10 +287,9 @@ gather(struct script_client *client, struct script_calls *calls,
     enum script_selection selection)
 {
 	struct buffer *message = &client->message;
-	struct script_call *call = TAILQ_FIRST(&client->waiting);
+	struct script_call *call;
 	struct script_call *next;
-	uint32_t share =
-	    script_turns_share(&client->turns, loop_now_ms(client->loop));
+	uint32_t share;
 	uint32_t count = 0;
 	/*
 	 * Scripts that share keys are admitted or refused together, so a short
@@ -294,6 +298,9 @@ gather(struct script_client *client, struct script_calls *calls,
 	bool is_short = write_status_is_short(
 	    client->tcp->front->write_status, loop_now_ms(client->loop));
 
+	rotate(client);
+	call = TAILQ_FIRST(&client->waiting);
+	share = script_turns_share(&client->turns, loop_now_ms(client->loop));
 	if (selection != SELECT_LOCAL)
 		client->settled_ms = loop_now_ms(client->loop);
 	client->has_paused_session = client->has_awaited_input = false;
@@ -324,7 +331,6 @@ gather(struct script_client *client, struct script_calls *calls,
 		if (call->runs_alone || is_short)
 			break;
 	}
-	rotate(client);
 	return count;
 }
 
@@ -538,17 +544,25 @@ report_damage(const struct script_client *client, struct slice refusals)
 		damage_reporter_send(reporter, table);
 }
 
-/* Learns from a valid reply to `count` scripts how long they take. */
+/*
+ * Learns from a valid reply how long the calls take. A worker may end a round
+ * early, so each connection with a finished script has had its share.
+ */
 static void
-measure_round(const struct runner *runner, struct slice reply, uint32_t count)
+measure_round(const struct runner *runner, struct slice reply,
+    const struct script_calls *calls)
 {
 	struct script_client *client = runner->client;
+	const struct script_call *call;
 	struct script_result result;
 	uint32_t finished = 0;
 
-	for (; count > 0; count--) {
+	TAILQ_FOREACH(call, calls, link) {
 		script_result_take(&reply, &result);
-		finished += result.outcome == SCRIPT_DONE;
+		if (result.outcome != SCRIPT_DONE)
+			continue;
+		call->resp->scripts.full_round = client->last_round;
+		finished++;
 	}
 	client->last_round_ns =
 	    clock_monotonic_ns(&clock_system) - runner->sent_ns;
@@ -582,7 +596,7 @@ on_reply(void *context, enum status status, struct slice payload)
 		error_set(&err, status, "%.*s", (int)payload.size,
 		    (const char *)payload.data);
 	if (status == STATUS_OK) {
-		measure_round(runner, payload, count);
+		measure_round(runner, payload, &calls);
 		report_damage(client, refusals);
 		script_commit(&client->commits, &calls, payload, refusals);
 	} else if (status == STATUS_NOT_FOUND) {

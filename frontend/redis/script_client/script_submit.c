@@ -49,8 +49,6 @@ enqueue(struct script_client *client, struct script_call *call)
 	struct resp_scripts *scripts = &call->resp->scripts;
 
 	call->number = ++client->last_number;
-	script_turns_note_call(
-	    &client->turns, call->resp->client.id, loop_now_ms(client->loop));
 	/* Keep the scripts of one session adjacent. */
 	if (scripts->last != NULL)
 		TAILQ_INSERT_AFTER(&client->waiting, scripts->last, call, link);

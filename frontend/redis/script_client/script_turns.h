@@ -18,6 +18,7 @@ struct script_turns {
 	uint32_t share; /* 0: no round has been too long yet */
 };
 
+/* A script of this client is waiting for a round. */
 void script_turns_note_call(
     struct script_turns *turns, uint64_t client, uint64_t now_ms);
 
