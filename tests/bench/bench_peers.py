@@ -6,7 +6,8 @@ collections, applications, tail latency, and data that is not in memory.
 NEWER_SERVERS names the directory with the peers' programs. A peer that is not
 there is left out. README.md describes the rows and the set-ups.
 
-The exit code is 1 if a row has failed. Such a row has no figures.
+The exit code is 1 if a row has failed, or if --peers names a missing server. A
+failed row has no figures.
 """
 
 import argparse
@@ -147,8 +148,7 @@ def parse_options() -> argparse.Namespace:
                         choices=[*GROUPS, *GROUPS["all"]])
     parser.add_argument("--setup", default="pinned",
                         choices=["pinned", "typical"])
-    parser.add_argument("--peers", nargs="*", default=list(PROGRAMS),
-                        choices=list(PROGRAMS))
+    parser.add_argument("--peers", nargs="*", choices=list(PROGRAMS))
     parser.add_argument("--programs", help="the build directory of the column "
                         "\"kvstore\", if it is not BUILD")
     parser.add_argument("--baseline", nargs="+", default=[],
@@ -169,13 +169,16 @@ def installed(names: list, is_installed: Callable[[str], bool]) -> list:
 
 def main() -> int:
     options = parse_options()
-    peers = installed(options.peers, lambda name: os.path.exists(
+    names = list(PROGRAMS) if options.peers is None else options.peers
+    peers = installed(names, lambda name: os.path.exists(
         os.path.join(SERVERS, PROGRAMS[name])))
+    if options.peers and peers != names:
+        return 1
     wanted = installed(
         [name for word in options.rows for name in GROUPS.get(word, [word])],
         lambda name: name not in NEED_NODE_MODULES or os.path.isdir(
             node_modules(options.build)))
-    if options.peers and not peers:
+    if names and not peers:
         return 0
     benchmark = Benchmark(options, peers)
     rows = [row for row in ROWS if row.name in wanted]
