@@ -1,5 +1,6 @@
 $(call library,frontend/kvctl,\
     completion.c run.c \
+    backup/archive_base.c \
     backup/backup_archive.c backup/backup_source.c backup/backup_tar.c backup/backup_verbs.c \
     backup/backup_create.c backup/backup_keys.c backup/salvage_verb.c \
     backup/backup_bucket.c backup/backup_bucket_restore.c backup/backup_report.c \

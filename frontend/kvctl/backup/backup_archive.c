@@ -11,7 +11,7 @@
 #include "common/os/clock.h"
 #include "common/store/store_identity.h"
 #include "common/store/store_layout.h"
-#include "frontend/kvctl/backup/backup_report.h"
+#include "frontend/kvctl/backup/archive_base.h"
 #include "frontend/kvctl/bucket/record_summary.h"
 #include "frontend/kvctl/bucket/segment_cursor.h"
 #include "frontend/kvctl/cli/arguments.h"
@@ -76,142 +76,6 @@ find_folder(const char *path, char out[PATH_BYTES_MAX])
 		path_join(out, path, "..");
 	else
 		snprintf(out, PATH_BYTES_MAX, "%s", path);
-}
-
-/*
- * Finds the newest backup that holds only data from before `until_ms`, or the
- * backup that `path` names. The oldest may date from when the clock was ahead;
- * the records that follow it reveal that (archive_restore.h).
- */
-static enum status
-find_backup(const char *path, const char *folder, uint64_t until_ms,
-    uint64_t now_ms, struct archive_backup *out, struct error *err)
-{
-	bool is_folder = strcmp(path, folder) == 0;
-	struct backup_list list;
-
-	if (backup_list_read(folder, &list, err) != STATUS_OK)
-		return err->code;
-	error_set(err, STATUS_NOT_FOUND,
-	    "%s has no backup from before that time", path);
-	for (size_t i = list.count; i-- > 0;) {
-		const char *next = list.backups[i].name;
-
-		if ((!is_folder && strstr(path, next) == NULL) ||
-		    archive_backup_read(folder, next, out, err) != STATUS_OK)
-			continue;
-		if (out->clock_ms < until_ms ||
-		    (i == 0 && out->clock_ms > now_ms)) {
-			err->code = STATUS_OK;
-			break;
-		}
-		error_set(err, STATUS_NOT_FOUND,
-		    "%s has no backup from before that time: the oldest is %s",
-		    path, next);
-	}
-	backup_list_deinit(&list);
-	return err->code;
-}
-
-/* Returns true if the timeline was written after the time `name`. */
-static bool
-is_written_after(const struct archive_timeline *timeline, const char *name)
-{
-	char complete[BACKUP_NAME_BYTES];
-
-	backup_name(timeline->complete_ms, complete);
-	return strcmp(complete, name) > 0;
-}
-
-/* A clone of the machine continues from the same backups. */
-static void
-note_others(const struct archive_list *list,
-    const struct archive_timeline *timeline,
-    const struct archive_backup *backup, uint64_t until_ms)
-{
-	for (size_t i = 0; i < list->count; i++) {
-		const struct archive_timeline *other = &list->timelines[i];
-		/* No timeline is complete up to "now". */
-		bool is_concurrent = is_written_after(other, backup->name) &&
-		    is_written_after(other, timeline->name) &&
-		    is_written_after(timeline, other->name);
-
-		if (other != timeline &&
-		    (other->complete_ms >= until_ms || is_concurrent) &&
-		    archive_list_is_of(list, other, backup->store_id))
-			fprintf(stderr,
-			    "kvctl: note: another node, %s, has also written "
-			    "to the archive; to restore its writes, use "
-			    "--archive %s\n",
-			    other->writer.node, other->path);
-	}
-}
-
-/* Finds the timeline that continues the backup up to `until_ms`. */
-static enum status
-find_timeline(const char *archive, const struct archive_backup *backup,
-    uint64_t until_ms, struct archive_timeline *out, struct error *err)
-{
-	const struct archive_timeline *successor;
-	const struct archive_timeline *found;
-	struct archive_list list;
-
-	if (archive_list_read(archive, &list, err) != STATUS_OK)
-		return err->code;
-	err->code = STATUS_OK;
-	found = archive_list_find(&list, backup);
-	if (found == NULL) {
-		error_set(err, STATUS_NOT_FOUND,
-		    "backup %s is older than the start of archive %s, or is "
-		    "from another node",
-		    backup->name, archive);
-	} else {
-		*out = *found;
-		successor =
-		    archive_list_successor(&list, found, backup, until_ms);
-		if (successor != NULL)
-			error_set(err, STATUS_NOT_FOUND,
-			    "a new journal was started at %s, as happens after "
-			    "a restore, and no backup was made between then "
-			    "and the requested time",
-			    successor->name);
-		else
-			note_others(&list, found, backup, until_ms);
-	}
-	archive_list_deinit(&list);
-	return err->code;
-}
-
-/*
- * If the backup is incomplete, moves to the last complete one before it,
- * provided that its timeline goes past the incomplete one.
- */
-static void
-pass_incomplete(const char *folder, const char *archive, uint64_t until_ms,
-    struct archive_backup *backup)
-{
-	struct archive_backup earlier = *backup;
-	struct archive_timeline timeline;
-	char path[PATH_BYTES_MAX];
-	struct error loss, ignored;
-
-	path_join(path, folder, backup->name);
-	if (backup_check_present(path, &loss) == STATUS_OK)
-		return;
-	do {
-		if (find_backup(folder, folder, earlier.clock_ms, UINT64_MAX,
-			&earlier, &ignored) != STATUS_OK)
-			return;
-		path_join(path, folder, earlier.name);
-	} while (
-	    memcmp(earlier.store_id, backup->store_id, STORE_ID_BYTES) != 0 ||
-	    backup_check_present(path, &ignored) != STATUS_OK);
-	if (find_timeline(archive, &earlier, until_ms, &timeline, &ignored) !=
-		STATUS_OK ||
-	    !is_written_after(&timeline, backup->name))
-		return;
-	backup_report_earlier(earlier.name, backup->name, &loss);
-	*backup = earlier;
 }
 
 static void
@@ -287,28 +151,22 @@ backup_archive_restore(
 	uint64_t now_ms = clock_wall_ms(&clock_system);
 	char folder[PATH_BYTES_MAX];
 	char archive[PATH_BYTES_MAX];
-	struct archive_timeline timeline;
-	struct archive_backup point;
+	struct archive_base base;
 
 	find_folder(path, folder);
 	if (take_moment(kvctl, now_ms, &restore.until_ms, err) != STATUS_OK ||
 	    (kvctl->data_dir != NULL &&
 		archive_complete(kvctl->data_dir, err) != STATUS_OK) ||
 	    find_archive(kvctl, folder, archive, err) != STATUS_OK ||
-	    find_backup(path, folder, restore.until_ms, now_ms, &point, err) !=
-		STATUS_OK)
+	    archive_base_find(path, folder, archive, restore.until_ms, now_ms,
+		&base, err) != STATUS_OK)
 		return err->code;
-	if (strcmp(path, folder) == 0)
-		pass_incomplete(folder, archive, restore.until_ms, &point);
-	if (find_timeline(archive, &point, restore.until_ms, &timeline, err) !=
-	    STATUS_OK)
-		return err->code;
-	path_join(backup, folder, point.name);
-	restore.source.timeline = timeline.path;
+	path_join(backup, folder, base.backup.name);
+	restore.source.timeline = base.timeline.path;
 	if (archive_restore_run(&restore, err) != STATUS_OK)
 		return err->code;
-	print_restored(kvctl, point.name, &restore);
-	warn_of_end(kvctl, timeline.complete_ms, &restore);
+	print_restored(kvctl, base.backup.name, &restore);
+	warn_of_end(kvctl, base.timeline.complete_ms, &restore);
 	return STATUS_OK;
 }
 

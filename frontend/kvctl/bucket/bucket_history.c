@@ -219,6 +219,50 @@ follow_named(struct choice *choice, const char *timeline, bool may_move,
 		  choice->own->place.name);
 }
 
+static bool
+begins_later(
+    const struct choice *choice, const struct bucket_timeline *timeline)
+{
+	return bucket_timeline_begin_s(timeline) > choice->until_ms / 1000;
+}
+
+/*
+ * If a disk was rolled back after the moment, its next backup may have no write
+ * after the moment, and yet lack earlier ones. The previous timeline has those.
+ */
+static enum status
+pass_later_timeline(struct choice *choice, struct error *err)
+{
+	const struct bucket_catalog *catalog = choice->catalog;
+	const struct archive_backup *later =
+	    &catalog->indexes[choice->at].position;
+
+	if (choice->own == NULL || !begins_later(choice, choice->own))
+		return STATUS_OK;
+	for (size_t i = choice->at; i-- > 0;) {
+		const struct archive_backup *backup =
+		    &catalog->indexes[i].position;
+		struct bucket_timeline *timeline;
+
+		if (catalog->errors[i].code != STATUS_OK ||
+		    backup->clock_ms >= choice->until_ms ||
+		    memcmp(backup->store_id, later->store_id, STORE_ID_BYTES) !=
+			0)
+			continue;
+		if (timeline_match_find(
+			&choice->list, backup, &timeline, err) != STATUS_OK)
+			return err->code;
+		if (timeline == NULL || begins_later(choice, timeline))
+			continue;
+		if (timeline->head.archived_s > later->clock_ms / 1000) {
+			choice->at = i;
+			choice->own = timeline;
+		}
+		break;
+	}
+	return STATUS_OK;
+}
+
 static enum status
 choose(struct choice *choice, const char *timeline, bool is_named,
     struct error *err)
@@ -229,8 +273,10 @@ choose(struct choice *choice, const char *timeline, bool is_named,
 		  &choice->catalog->indexes[choice->at].position, &choice->own,
 		  err);
 
-	if (status == STATUS_OK && timeline == NULL && !is_named)
-		status = check_unambiguous(choice, err);
+	if (status == STATUS_OK && timeline == NULL && !is_named &&
+	    (pass_later_timeline(choice, err) != STATUS_OK ||
+		check_unambiguous(choice, err) != STATUS_OK))
+		return err->code;
 	return status == STATUS_OK ? note_omitted(choice, err) : status;
 }
 
