@@ -15,7 +15,7 @@
 
 #define TICK_US 10000
 
-/* How long a script has to exit after it was asked to stop. */
+/* The CPU time beyond its limit that a script has to stop. */
 #define GRACE_MS 200u
 
 /*
@@ -41,7 +41,6 @@ static struct {
 	uint64_t begun_ms; /* the one that runs; 0: no tick has seen it */
 	uint64_t tick_cpu_ms; /* used at the last tick */
 	uint64_t charged_ms; /* of CPU time, since it was found to be slow */
-	uint64_t ends_cpu_ms;
 } watchdog;
 
 /* Returns the process's CPU time, which a busy machine does not inflate. */
@@ -84,10 +83,11 @@ look(void)
 	    (watchdog.charged_ms >= options->limit_ms ||
 		!options->is_wanted(options->context))) {
 		watchdog.stage = STAGE_ENDS;
-		watchdog.ends_cpu_ms = used_ms + GRACE_MS;
 		options->on_limit(options->context);
 	}
-	if (watchdog.stage == STAGE_ENDS && used_ms >= watchdog.ends_cpu_ms) {
+	/* A frontend also abandons sound scripts, to run them in order. */
+	if (watchdog.stage == STAGE_ENDS &&
+	    watchdog.charged_ms >= options->limit_ms + GRACE_MS) {
 		log_event(LOG_WARN, "script_killed",
 		    "text=\"a script did not stop at its time limit; "
 		    "restarting the worker\"");

@@ -4,9 +4,9 @@
  *
  * A timer signal interrupts the script. If it is slow, the frontend is
  * notified, so that other scripts do not wait for it. At its limit, or when no
- * frontend waits for it any more, it is asked to stop. If it does not, because
- * it is inside a single library call, the process exits. That loses only a
- * script worker: a script changes nothing until it has returned.
+ * frontend waits for it any more, it is asked to stop. If it is still inside a
+ * single library call at its limit, the process exits. That loses only a script
+ * worker: a script changes nothing until it has returned.
  *
  * The signal also keeps the worker's heartbeats going. On a busy machine, a
  * script within its CPU time can outlast supervisor.heartbeat_timeout.
