@@ -1,4 +1,5 @@
 $(call library,frontend/redis,\
+    reply_estimate.c \
     resp_exec.c resp_preflight.c resp_protocol.c resp_route.c resp_stop.c resp_worker.c \
     resp_drain.c resp_handover.c resp_pipeline.c resp_queued_reads.c resp_prefix_delete.c small_edits.c commands/resp_prefix.c \
     admin/resp_acl_log.c admin/resp_client.c admin/resp_client_pause.c \

@@ -11,6 +11,7 @@
 #include "frontend/redis/commands/resp_prefix.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_transaction.h"
+#include "frontend/redis/reply_estimate.h"
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_pipeline.h"
 #include "frontend/redis/resp_prefix_delete.h"
@@ -56,6 +57,16 @@ may_block(struct resp *resp, const struct request *request)
 		found_nothing);
 }
 
+/* Returns false if the reply may need streaming, which workers lack. */
+static bool
+fits_worker_reply(const struct resp *resp)
+{
+	struct error ignored;
+
+	return front_refresh(resp->tcp->front, &ignored) == STATUS_OK &&
+	    !reply_estimate_is_huge(&resp->call, resp->client.transaction);
+}
+
 bool
 resp_joins_transactions(const struct resp *resp, const struct request *request)
 {
@@ -63,14 +74,14 @@ resp_joins_transactions(const struct resp *resp, const struct request *request)
 	const struct resp_command *command = resp->call.command;
 
 	if (request->class == REQUEST_READ && resp_is_for_scripts(command))
-		return true;
+		return fits_worker_reply(resp);
 	if (request->size == request->input.size || resp->client.is_subscriber)
 		return false;
-	/* A slow command may need streaming, which workers lack. */
 	if (transaction != NULL)
 		return request->class == REQUEST_READ && resp->is_in_multi &&
 		    resp_exec_is_repeatable(resp) &&
-		    !resp_transaction_facts(transaction)->has_slow_command;
+		    !resp_transaction_facts(transaction)->has_slow_command &&
+		    fits_worker_reply(resp);
 	/* PING, ECHO, TIME and PUBLISH. */
 	return request->class == REQUEST_LOCAL &&
 	    resp_is_for_scripts(command) &&
