@@ -6,7 +6,7 @@
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_transaction.h"
 
-/* What a reply adds to an element: lengths, and a score or an id as text. */
+/* For the lengths in a reply, and a score or an id as text. */
 #define ELEMENT_OVERHEAD_BYTES 48U
 
 #define UNKNOWN_BYTES ((uint64_t)RESP_REPLY_BYTES_MAX + 1)
