@@ -47,7 +47,7 @@ problem_locate(struct http_problem *problem, const char *list, size_t index)
 
 	memcpy(detail, problem->detail, sizeof(detail));
 	snprintf(problem->detail, sizeof(problem->detail),
-	    "%s, item %zu: %.200s", list, index, detail);
+	    "%s, item %zu: %.280s", list, index, detail);
 	return false;
 }
 

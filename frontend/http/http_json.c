@@ -8,7 +8,7 @@
 #include "frontend/http/http_ttl.h"
 
 /* Names of members that a message lists. */
-#define NAMES_BYTES_MAX 160
+#define NAMES_BYTES_MAX 240
 
 /* About how many values and names there are: each follows one of these. */
 static size_t
@@ -125,10 +125,11 @@ http_json_check_names(const json_t *object, const char *const *names,
 			    "HTTP cannot write a JSON document; use JSON.SET "
 			    "or "
 			    "kvctl import");
-		for (each = names; *each != NULL; each++)
-			size += (size_t)snprintf(known + size,
-			    size < sizeof(known) ? sizeof(known) - size : 0,
-			    "%s%s", each == names ? "" : ", ", *each);
+		for (each = names; *each != NULL && size < sizeof(known);
+		     each++)
+			size +=
+			    (size_t)snprintf(known + size, sizeof(known) - size,
+				"%s%s", each == names ? "" : ", ", *each);
 		return http_problem_set_field(problem, 400, "body",
 		    "unknown member %.40s; the valid members are %s", name,
 		    known);

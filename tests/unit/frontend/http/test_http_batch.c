@@ -327,6 +327,19 @@ lists_have_limits(void)
 }
 
 static void
+an_unknown_member_is_refused_with_all_valid_ones(void)
+{
+	struct http_problem problem;
+	struct http_batch batch;
+
+	CU_ASSERT_FALSE(
+	    http_batch_parse(slice_of_string("{\"get\":[{\"x\":1}]}"), 3,
+		&limits, &batch, &problem));
+	CU_ASSERT_PTR_NOT_NULL(strstr(problem.detail, "sequence, found"));
+	http_batch_deinit(&batch);
+}
+
+static void
 results_are_told_by_operation(void)
 {
 	static const uint8_t ops[] = {COMMAND_PUT, COMMAND_DELETE,
@@ -374,6 +387,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(wrong_documents_are_refused),
 	    SUITE_CASE(wrong_writes_are_refused),
 	    SUITE_CASE(a_problem_says_which_item_it_is),
+	    SUITE_CASE(an_unknown_member_is_refused_with_all_valid_ones),
 	    SUITE_CASE(lists_have_limits),
 	    SUITE_CASE(results_are_told_by_operation),
 	};
