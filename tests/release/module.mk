@@ -54,8 +54,9 @@ deps-releases: deps-upgrade
 	@for release in 0.1.0 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0; do \
 	    ./tests/support/nodes/released.sh $$release || exit; done
 
-deps-release-%: deps-upgrade
-	@./tests/support/nodes/released.sh $*
+# The packages replace an installation of this release from the source.
+deps-replaced-release: deps-upgrade
+	@./tests/support/nodes/released.sh 0.4.0
 
 # Debian has the source of Go's packages, which are built without modules.
 CLIENTS := $(BUILD)/clients
