@@ -13,6 +13,7 @@ ROW = re.compile(r"([\w-]+/[\w.-]+) +(\w+) +(release|optimized|asan|tsan|-) +"
 ATTRIBUTE = re.compile(r"(expect|inputs) +(\S+) +(\S.*)")
 SIZES = re.compile(r"\{([^{|}]*)\|([^{|}]*)\}")
 ASSIGNMENT = re.compile(r'(?<!\S)([A-Z]\w*)=("[^"]*"|\S*)')
+TEST = re.compile(r"tests/[\w/]*test_\w+")
 QUOTED = re.compile(r""""[^"]*"|'[^']*'""")
 
 
@@ -40,7 +41,7 @@ class Row:
 
     def named_tests(self) -> list[str]:
         """The test programs that the command names, without ".c"."""
-        return re.findall(r"tests/[\w/]*test_\w+", self.command)
+        return TEST.findall(self.command)
 
 
 def select_rows(rows: list[Row], selectors: list[str]) -> list[Row]:
@@ -59,6 +60,11 @@ def require_one_program(name: str, command: str) -> None:
     if re.search("[;&|]", QUOTED.sub("", SIZES.sub(r"\1 \2", command))):
         sys.exit("%s: the row %s must run one program, without ;, & or |" % (
             PATH, name))
+    # The first test would take the second one for an argument.
+    tests = TEST.findall(command)
+    if len(tests) > 1 and not re.search(r"run\.sh|\bmake ", command):
+        sys.exit("%s: the row %s must run one program, but names %s" % (
+            PATH, name, " and ".join(tests)))
 
 
 def read_rows() -> list[Row]:
