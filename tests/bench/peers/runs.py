@@ -14,6 +14,8 @@ from peers.servers import Server
 # A virtual machine may return the pages that the fill has freed to its host.
 # That takes several rounds of 2 s, and each can stall the disk for 0.1 s.
 PAUSE_BEFORE_LATENCY_S = 8
+# A warm-up draws other keys than any round.
+WARM_UP_SEEDS = 1000
 
 
 class Result(NamedTuple):
@@ -44,6 +46,9 @@ def measure_run(row: Row, server: Server, run: Run) -> Result:
     os.sync()  # Writeback of the fill or of the last server would delay syncs.
     if row.is_latency:
         time.sleep(PAUSE_BEFORE_LATENCY_S * run.count / row.count)
+        # The first requests map the pages of new tables, and would be the tail.
+        row.measure(run._replace(count=run.count // 2,
+                                 seed=run.seed + WARM_UP_SEEDS))
     pids = server.pids()
     work_before = server.count_work()
     cpu_before = server.wait_until_idle()
