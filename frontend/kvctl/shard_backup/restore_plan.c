@@ -119,21 +119,38 @@ find_archives(const struct kvctl *kvctl, const struct backup_sets *sets,
 	return STATUS_OK;
 }
 
-/* Returns the end of the archives that have not stopped long ago. */
+/* Ignores the archives that ended before `oldest_ms`. */
 static uint64_t
-latest_moment(const struct restore_plan *plan, uint64_t now_ms)
+first_end(const struct restore_plan *plan, uint64_t oldest_ms)
 {
-	uint64_t last_ms = 0;
-	uint64_t moment_ms = now_ms;
+	uint64_t end_ms = UINT64_MAX;
 
 	for (unsigned i = 0; i < plan->count; i++)
-		last_ms = u64_max(last_ms, plan->shards[i].backup.end_ms);
+		if (plan->shards[i].backup.end_ms >= oldest_ms)
+			end_ms = u64_min(end_ms, plan->shards[i].backup.end_ms);
+	return end_ms;
+}
+
+/*
+ * Lowers *until_ms to the last moment that all archives have. An earlier moment
+ * can need another member's archive, which may end earlier still.
+ */
+static enum status
+find_latest_moment(const struct kvctl *kvctl, const struct backup_sets *sets,
+    uint64_t *until_ms, struct restore_plan *plan, struct error *err)
+{
+	uint64_t oldest_ms = 0;
+
 	for (unsigned i = 0; i < plan->count; i++)
-		if (plan->shards[i].backup.end_ms + ARCHIVE_SPREAD_MS_MAX >=
-		    last_ms)
-			moment_ms =
-			    u64_min(moment_ms, plan->shards[i].backup.end_ms);
-	return moment_ms;
+		oldest_ms = u64_max(oldest_ms, plan->shards[i].backup.end_ms);
+	oldest_ms = u64_excess(oldest_ms, ARCHIVE_SPREAD_MS_MAX);
+	do {
+		*until_ms = u64_min(*until_ms, first_end(plan, oldest_ms));
+		if (find_archives(kvctl, sets, *until_ms, plan, err) !=
+		    STATUS_OK)
+			return err->code;
+	} while (first_end(plan, oldest_ms) < *until_ms);
+	return STATUS_OK;
 }
 
 static enum status
@@ -170,8 +187,8 @@ plan_archives(const struct kvctl *kvctl, const struct backup_sets *sets,
 	    find_archives(kvctl, sets, until_ms, plan, err) != STATUS_OK)
 		return err->code;
 	if (until_ms >= now_ms) {
-		until_ms = latest_moment(plan, now_ms);
-		if (find_archives(kvctl, sets, until_ms, plan, err) !=
+		until_ms = now_ms;
+		if (find_latest_moment(kvctl, sets, &until_ms, plan, err) !=
 		    STATUS_OK)
 			return err->code;
 	}
