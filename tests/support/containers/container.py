@@ -90,7 +90,11 @@ class Network:
         if LIBC.unshare(CLONE_NEWNET) != 0:
             raise OSError(ctypes.get_errno(), "unshare")
         run("ip", "link", "set", "lo", "up")
-        run("ip", "link", "add", "hosts", "type", "bridge")
+        # By default a bridge has the lowest MAC address of its ports. If that
+        # container ends, the others lose this host until their ARP entries
+        # expire.
+        run("ip", "link", "add", "hosts", "address", "02:00:00:00:00:01",
+            "type", "bridge")
         run("ip", "address", "add", self.PREFIX + "1/24", "dev", "hosts")
         run("ip", "link", "set", "hosts", "up")
 
