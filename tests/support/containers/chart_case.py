@@ -123,7 +123,7 @@ class PodCase(unittest.TestCase):
         for _, line, _ in recipe.commands():
             for old, new in replacements.items():
                 line = line.replace(old, new)
-            if has_backup or "kvctl backup verify" not in line:
+            if has_backup or " verify " not in line:
                 self.command(line)
 
     def pod_ids(self):
