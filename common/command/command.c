@@ -283,6 +283,19 @@ is_same_switch(const struct command *command, struct command enable)
 	    slice_equal(command->key, enable.key);
 }
 
+static uint32_t
+catalog_features(const struct command *put)
+{
+	const size_t kind_offset = strlen(INDEX_KEY_PREFIX) + 1;
+	/* The value of an alias is a name, which may begin with any byte. */
+	bool is_definition = put->key.size > kind_offset &&
+	    put->key.data[kind_offset] == INDEX_KEY_KIND && put->value.size > 0;
+
+	return is_definition && put->value.data[0] == INDEX_DEFINITION_V2
+	    ? FEATURE_SEARCH | FEATURE_SEARCH_V2
+	    : FEATURE_SEARCH;
+}
+
 uint32_t
 command_system_features(const struct command *command)
 {
@@ -290,7 +303,7 @@ command_system_features(const struct command *command)
 		return FEATURE_SPACES | FEATURE_FUNCTIONS;
 	if (command->op == COMMAND_PUT &&
 	    slice_starts_with(command->key, slice_of_string(INDEX_KEY_PREFIX)))
-		return FEATURE_SPACES | FEATURE_SEARCH;
+		return FEATURE_SPACES | catalog_features(command);
 	/* Chunks are collected like the elements of large collections. */
 	if (is_same_switch(command, command_enable_chunks()))
 		return FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS;

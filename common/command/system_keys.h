@@ -22,6 +22,8 @@
 /* Indexes and their aliases: frontend/search/schema/catalog_key.h. */
 #define INDEX_KEY_PREFIX "index/"
 #define INDEX_KEYS_END "index0" /* sorts after all of them */
+#define INDEX_KEY_KIND 'i' /* after the prefix and a database; not an alias */
+#define INDEX_DEFINITION_V2 2 /* the first byte of a value: SEARCH_V2 */
 /* The parameter that selects keyspace events: common/feed/change.h. */
 #define CHANGE_EVENT_CLASSES_KEY "notify-keyspace-events"
 /*

@@ -15,7 +15,7 @@
 
 enum catalog_kind {
 	CATALOG_ALIAS = 'a',
-	CATALOG_INDEX = 'i',
+	CATALOG_INDEX = INDEX_KEY_KIND,
 };
 
 struct catalog_key {

@@ -5,10 +5,11 @@
 #include "common/base/word.h"
 #include "common/codec/append.h"
 #include "common/command/limits.h"
+#include "common/command/system_keys.h"
 #include "frontend/search/schema/arguments.h"
 #include "frontend/search/schema/search_message.h"
 
-#define DEFINITION_VERSION 1
+#define INDEX_DEFINITION_V1 1
 
 const char *const field_type_names[] = {
     "TEXT", "TAG", "NUMERIC", "GEO", "VECTOR", NULL};
@@ -49,7 +50,8 @@ parse_option(struct arguments *args, struct index_definition *out)
 {
 	static const char *const key_types[] = {"HASH", "JSON", NULL};
 	static const char *const unsupported[] = {"FILTER", "TEMPORARY",
-	    "LANGUAGE_FIELD", "SCORE_FIELD", "PAYLOAD_FIELD", "INDEXALL", NULL};
+	    "LANGUAGE_FIELD", "SCORE_FIELD", "PAYLOAD_FIELD", NULL};
+	static const char *const switches[] = {"ENABLE", "DISABLE", NULL};
 	int option = arguments_accept_any(args, index_option_names);
 
 	if (option >= 0) {
@@ -70,6 +72,10 @@ parse_option(struct arguments *args, struct index_definition *out)
 		    arguments_take_choice(args, "LANGUAGE", language_names);
 	} else if (arguments_accept(args, "SCORE")) {
 		out->score = arguments_take_number(args, "SCORE");
+	} else if (arguments_accept(args, "INDEXALL")) {
+		/* This speeds up `*` in Redis, and changes no result. */
+		(void)arguments_take_choice(args, "INDEXALL", switches);
+		out->needs_v2 = true;
 	} else {
 		arguments_refuse(args, unsupported);
 	}
@@ -278,10 +284,12 @@ definition_append(struct buffer *stored, const struct slice *words,
 		    "ERR the definition of an index has at most %u KiB",
 		    DEFINITION_BYTES_MAX >> 10);
 	if (buffer_size(stored) == 0)
-		buffer_append_byte(stored, DEFINITION_VERSION);
+		buffer_append_byte(stored, INDEX_DEFINITION_V1);
 	search_words_append(stored, words, count);
 	status =
 	    definition_decode(buffer_slice(stored), &memory, &definition, err);
+	if (status == STATUS_OK && definition.needs_v2)
+		stored->data[stored->start] = INDEX_DEFINITION_V2;
 	arena_deinit(&memory);
 	return status;
 }
@@ -297,7 +305,8 @@ definition_decode(struct slice stored, struct arena *memory,
 
 	*out = (struct index_definition){
 	    .prefixes = &all_keys, .prefix_count = 1, .score = 1};
-	if (!u8_take(&stored, &version) || version != DEFINITION_VERSION)
+	if (!u8_take(&stored, &version) ||
+	    (version != INDEX_DEFINITION_V1 && version != INDEX_DEFINITION_V2))
 		return error_set(err, STATUS_VERSION,
 		    "ERR the index was defined by a later release");
 	do

@@ -2,7 +2,8 @@
  * definition - what FT.CREATE and FT.ALTER have said about an index.
  *
  * The stored form keeps the commands' arguments (../FORMAT.md), so the parser
- * must accept for ever what it has accepted once.
+ * must accept for ever what it has accepted once. Wherever it accepts what
+ * release 0.6.0 refuses, it must set `needs_v2`.
  *
  * Failure    INVALID, with the whole text of the client's error. VERSION or
  *            CORRUPT for stored bytes that this release cannot read.
@@ -90,6 +91,7 @@ struct index_field {
 };
 
 struct index_definition {
+	bool needs_v2; /* and so the format feature SEARCH_V2 */
 	bool is_json;
 	const struct slice *prefixes; /* at least one, which may be empty */
 	size_t prefix_count;

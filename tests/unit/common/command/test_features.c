@@ -104,6 +104,28 @@ a_set_is_described_by_its_last_feature(void)
 	    "lists, sorted sets and streams");
 }
 
+static uint32_t
+features_of_put(const char *key, const char *value)
+{
+	return command_features(&(struct command){.op = COMMAND_PUT,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string(key),
+	    .value = slice_of_string(value)});
+}
+
+static void
+only_a_definition_of_version_2_needs_search_v2(void)
+{
+	const uint32_t search = FEATURE_SPACES | FEATURE_SEARCH;
+
+	CU_ASSERT_EQUAL(
+	    features_of_put("index/\1ishop", "\2"), search | FEATURE_SEARCH_V2);
+	CU_ASSERT_EQUAL(features_of_put("index/\1ishop", "\1\2"), search);
+	CU_ASSERT_EQUAL(features_of_put("index/iashop", "\2"), search);
+	CU_ASSERT_EQUAL(features_of_put("index/\1ishop", ""), search);
+	CU_ASSERT_EQUAL(features_of_put("index/i", "\2"), search);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -112,6 +134,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(released_features_keep_their_batch_versions),
 	    SUITE_CASE(a_batch_with_an_unknown_feature_is_refused),
 	    SUITE_CASE(a_set_is_described_by_its_last_feature),
+	    SUITE_CASE(only_a_definition_of_version_2_needs_search_v2),
 	};
 
 	return suite_run("features", cases, SUITE_COUNT(cases), argc, argv);
