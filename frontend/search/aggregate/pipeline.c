@@ -88,37 +88,91 @@ parse_apply(struct pipeline *pipeline, struct arguments *args)
 }
 
 static void
+end_paging_step(struct pipeline *pipeline)
+{
+	pipeline->has_sort = pipeline->has_limit = false;
+}
+
+/* Removes the LIMIT of the current step, and returns its page. */
+static struct query_page
+remove_limit(struct pipeline *pipeline)
+{
+	struct stage *stage = &pipeline->stages[--pipeline->count];
+	size_t later_count = 0;
+	struct query_page page;
+
+	for (; stage->kind != STAGE_LIMIT; stage--)
+		later_count++;
+	page = stage->page;
+	memmove(stage, stage + 1, later_count * sizeof(*stage));
+	return page;
+}
+
+static void
+parse_limit(struct pipeline *pipeline, struct arguments *args)
+{
+	if (pipeline->has_limit)
+		(void)remove_limit(pipeline);
+	add_stage(pipeline, STAGE_LIMIT)->page = query_take_page(args);
+	pipeline->has_limit = true;
+	if (pipeline->has_sort)
+		end_paging_step(pipeline);
+}
+
+/* Redis OM Spring sends LIMIT first, and expects a page of the sorted rows. */
+static void
 parse_sort(struct pipeline *pipeline, struct arguments *args)
 {
+	struct query_page page = {0};
 	uint64_t count = 0;
 
+	if (pipeline->has_sort)
+		end_paging_step(pipeline);
+	if (pipeline->has_limit)
+		page = remove_limit(pipeline);
 	row_sorter_parse(
 	    &add_stage(pipeline, STAGE_SORT)->sorter, &pipeline->row, args);
 	if (arguments_accept(args, "MAX"))
 		count = arguments_take_count(args, "MAX", 0, QUERY_RESULTS_MAX);
 	if (count > 0)
-		add_stage(pipeline, STAGE_LIMIT)->page.end = count;
+		page.end = page.offset + count;
+	pipeline->has_sort = true;
+	pipeline->has_limit |= count > 0;
+	if (pipeline->has_limit)
+		add_stage(pipeline, STAGE_LIMIT)->page = page;
+}
+
+static void
+parse_filter(struct pipeline *pipeline, struct arguments *args)
+{
+	end_paging_step(pipeline);
+	add_stage(pipeline, STAGE_FILTER)->expression =
+	    expression_parse(&pipeline->row, arguments_take(args, "FILTER"));
+}
+
+static void
+parse_group(struct pipeline *pipeline, struct arguments *args)
+{
+	end_paging_step(pipeline);
+	row_grouper_parse(
+	    &add_stage(pipeline, STAGE_GROUP)->grouper, &pipeline->row, args);
 }
 
 bool
 pipeline_take_step(struct pipeline *pipeline, struct arguments *args)
 {
-	struct row *row = &pipeline->row;
-
 	if (arguments_accept(args, "LOAD"))
-		parse_load(row, args);
+		parse_load(&pipeline->row, args);
 	else if (arguments_accept(args, "APPLY"))
 		parse_apply(pipeline, args);
 	else if (arguments_accept(args, "FILTER"))
-		add_stage(pipeline, STAGE_FILTER)->expression =
-		    expression_parse(row, arguments_take(args, "FILTER"));
+		parse_filter(pipeline, args);
 	else if (arguments_accept(args, "LIMIT"))
-		add_stage(pipeline, STAGE_LIMIT)->page = query_take_page(args);
+		parse_limit(pipeline, args);
 	else if (arguments_accept(args, "SORTBY"))
 		parse_sort(pipeline, args);
 	else if (arguments_accept(args, "GROUPBY"))
-		row_grouper_parse(
-		    &add_stage(pipeline, STAGE_GROUP)->grouper, row, args);
+		parse_group(pipeline, args);
 	else
 		return false;
 	return true;

@@ -3,6 +3,9 @@
  *
  * Rows pass through the stages one at a time. SORTBY and GROUPBY keep them, and
  * each becomes the source of rows once the source before it has ended.
+ *
+ * SORTBY and LIMIT are one step in either order, unless GROUPBY or FILTER lies
+ * between them. A LIMIT that follows a SORTBY ends that step.
  */
 #ifndef FRONTEND_SEARCH_AGGREGATE_PIPELINE_H
 #define FRONTEND_SEARCH_AGGREGATE_PIPELINE_H
@@ -20,6 +23,9 @@ struct pipeline {
 	struct stage *stages;
 	size_t count;
 	size_t first_open; /* the stages before it get no more rows */
+	/* Of the step that a SORTBY or a LIMIT can still join: */
+	bool has_sort;
+	bool has_limit; /* it is the last stage of its kind */
 };
 
 void pipeline_init(struct pipeline *pipeline, const struct query *query);

@@ -137,7 +137,7 @@ reduction_add(struct reducer *reducer, struct reduction *reduction,
 		return;
 	}
 	value = row_get(row, reducer->input);
-	if (value.kind == ROW_MISSING)
+	if (value.kind == ROW_MISSING && kind != REDUCE_FIRST_VALUE)
 		return;
 	buffer_clear(&reducer->bytes, SIZE_MAX);
 	if (kind == REDUCE_COUNT_DISTINCT || kind == REDUCE_TOLIST) {

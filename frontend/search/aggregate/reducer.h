@@ -2,7 +2,7 @@
  * reducer - one REDUCE of a GROUPBY.
  *
  * Its result does not depend on the order in which the rows arrive, apart from
- * the last bit of a sum. Missing values are skipped.
+ * the last bit of a sum. Only FIRST_VALUE does not skip missing values.
  */
 #ifndef FRONTEND_SEARCH_AGGREGATE_REDUCER_H
 #define FRONTEND_SEARCH_AGGREGATE_REDUCER_H

@@ -92,8 +92,19 @@ has_column(const struct row *row, const struct property *property)
 {
 	if (property->field->type == FIELD_NUMERIC)
 		return !property->is_listed && !row->loads_all;
-	return property->field->type != FIELD_VECTOR &&
-	    !(property->is_listed && query_loads_arrays(row->query));
+	return property->field->type != FIELD_VECTOR;
+}
+
+/* Without LOAD, Redis has only the form in which it sorts a hash's field. */
+static bool
+is_folded(const struct row *row, const struct property *property)
+{
+	const struct index_field *field = property->field;
+
+	return !property->is_listed && !row->loads_all &&
+	    !row->query->definition->is_json &&
+	    (field->type == FIELD_TEXT || field->type == FIELD_TAG) &&
+	    (field->flags & FIELD_SORTABLE) != 0 && field_sorts_folded(field);
 }
 
 static enum property_origin
@@ -167,8 +178,7 @@ load_from_store(struct row *row, const struct property *property)
 {
 	struct row_value value = {.kind = ROW_TEXT};
 	enum loaded loaded = snapshot_load(row->hits->snapshot, row->hit.ref,
-	    property->field,
-	    property->is_listed && query_loads_arrays(row->query), &value.text);
+	    property->field, false, &value.text);
 
 	if (loaded == LOADED_NOTHING)
 		return row_value_missing();
@@ -205,12 +215,25 @@ load_field(struct row *row, struct property *property)
 }
 
 static struct row_value
+fold(struct row *row, struct row_value value)
+{
+	struct buffer folded = {0};
+
+	words_fold(value.text, &folded);
+	value.text = row_keep(row, buffer_slice(&folded));
+	buffer_deinit(&folded);
+	return value;
+}
+
+static struct row_value
 load(struct row *row, struct property *property)
 {
 	double distance;
 
 	if (property->origin == PROPERTY_FIELD)
-		return load_field(row, property);
+		return is_folded(row, property)
+		    ? fold(row, load_field(row, property))
+		    : load_field(row, property);
 	if (property->origin == PROPERTY_KEY)
 		return row_value_of_text(row_keep(
 		    row, snapshot_key(row->hits->snapshot, row->hit.ref)));
@@ -269,19 +292,38 @@ has_property(const void *context, struct slice name)
 	return find_visible(context, name) != NULL;
 }
 
+/* From dialect 3 on, steps use a path's first match, and replies show all. */
+static struct row_value
+get_shown(struct row *row, unsigned slot)
+{
+	const struct property *property = &row->properties[slot];
+	struct slice matches;
+
+	if (property->origin != PROPERTY_FIELD || !property->is_listed ||
+	    !query_loads_arrays(row->query) ||
+	    (property->is_of_group && property->value.kind == ROW_MISSING))
+		return row_get(row, slot);
+	return snapshot_load(row->hits->snapshot, row->hit.ref, property->field,
+		   true, &matches) != LOADED_NOTHING
+	    ? row_value_of_text(matches)
+	    : row_value_missing();
+}
+
 void
 row_write(struct row *row, struct search_reply *reply)
 {
 	for (unsigned i = 0; i < row->count; i++) {
-		struct slice name = row->properties[i].name;
-		struct row_value value = row->properties[i].is_visible
-		    ? row_get(row, i)
-		    : row_value_missing();
+		const struct property *property = &row->properties[i];
+		struct row_value value;
 
-		if (value.kind == ROW_MISSING ||
-		    !reply_reserve(reply, name.size + value.text.size))
+		if (!property->is_visible)
 			continue;
-		resp_write_bulk(&reply->bytes, name);
+		value = get_shown(row, i);
+		if ((value.kind == ROW_MISSING && !property->is_of_group) ||
+		    !reply_reserve(
+			reply, property->name.size + value.text.size))
+			continue;
+		resp_write_bulk(&reply->bytes, property->name);
 		row_value_write(&reply->bytes, &value);
 		reply->pair_count++;
 	}

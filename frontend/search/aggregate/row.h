@@ -28,6 +28,7 @@ struct property {
 	enum property_origin origin;
 	struct slice identifier;
 	bool is_listed; /* by LOAD */
+	bool is_of_group; /* a key or a reducer, which is null if missing */
 	const struct query_vector *distance;
 	const struct index_field *field;
 	struct column column; /* its kind is 0 if the store must be read */

@@ -9,6 +9,7 @@
 struct row_group {
 	struct named named; /* by the values of its keys */
 	struct row_position first;
+	struct doc_ref first_document; /* whose matches a loaded key shows */
 	struct reduction reductions[];
 };
 
@@ -25,6 +26,27 @@ compare_groups(const void *a, const void *b, void *context)
 {
 	return compare_positions((*(struct row_group *const *)a)->first,
 	    (*(struct row_group *const *)b)->first);
+}
+
+/* Clients read rows by position, so the keys come first, in their order. */
+static void
+define_columns(struct row_grouper *grouper, struct row *row)
+{
+	row->is_grouped = true;
+	for (unsigned i = 0; i < row->count; i++)
+		row->properties[i].is_visible = false;
+	grouper->first_column = row->count;
+	for (size_t i = 0; i < grouper->key_count; i++) {
+		struct property key = row->properties[grouper->keys[i]];
+		unsigned slot = row_define(row, key.name);
+
+		key.is_visible = true;
+		row->properties[slot] = key;
+	}
+	for (size_t i = 0; i < grouper->reducer_count; i++)
+		(void)row_define(row, grouper->reducers[i].name);
+	for (unsigned i = grouper->first_column; i < row->count; i++)
+		row->properties[i].is_of_group = true;
 }
 
 void
@@ -49,14 +71,7 @@ row_grouper_parse(
 		grouper->reducers[grouper->reducer_count++] =
 		    reducer_parse(row, args);
 	}
-	row->is_grouped = true;
-	for (unsigned i = 0; i < row->count; i++)
-		row->properties[i].is_visible = false;
-	for (size_t i = 0; i < grouper->key_count; i++)
-		row->properties[grouper->keys[i]].is_visible = true;
-	grouper->first_result = row->count;
-	for (size_t i = 0; i < grouper->reducer_count; i++)
-		(void)row_define(row, grouper->reducers[i].name);
+	define_columns(grouper, row);
 }
 
 void
@@ -105,8 +120,10 @@ row_grouper_add(struct row_grouper *grouper, struct row *row)
 		row_value_append_identity(
 		    &grouper->bytes, row_get(row, grouper->keys[i]));
 	group = find_group(grouper, row);
-	if (compare_positions(row->position, group->first) < 0)
+	if (compare_positions(row->position, group->first) <= 0) {
 		group->first = row->position;
+		group->first_document = row->hit.ref;
+	}
 	for (size_t i = 0; i < grouper->reducer_count; i++)
 		reduction_add(&grouper->reducers[i], &group->reductions[i],
 		    group->named.place, row);
@@ -115,6 +132,7 @@ row_grouper_add(struct row_grouper *grouper, struct row *row)
 bool
 row_grouper_next(struct row_grouper *grouper, struct row *row)
 {
+	unsigned slot = grouper->first_column;
 	const struct row_group *group;
 	struct slice keys;
 
@@ -126,11 +144,11 @@ row_grouper_next(struct row_grouper *grouper, struct row *row)
 	    &grouper->order, grouper->yielded++);
 	keys = group->named.name;
 	for (size_t i = 0; i < grouper->key_count; i++)
-		row->properties[grouper->keys[i]].value = row_value_take(&keys);
+		row->properties[slot++].value = row_value_take(&keys);
 	for (size_t i = 0; i < grouper->reducer_count; i++)
-		row->properties[grouper->first_result + i].value =
-		    reduction_result(
-			&grouper->reducers[i], &group->reductions[i], row);
-	row->position = group->first;
+		row->properties[slot++].value = reduction_result(
+		    &grouper->reducers[i], &group->reductions[i], row);
+	row->hit.ref = group->first_document;
+	row->position = (struct row_position){.rank = grouper->yielded};
 	return true;
 }

@@ -5,11 +5,11 @@
 #include "frontend/search/aggregate/reducer.h"
 
 struct row_grouper {
-	unsigned *keys; /* slots, which keep their meaning in the groups */
+	unsigned *keys; /* slots */
 	size_t key_count;
 	struct reducer *reducers;
 	size_t reducer_count;
-	unsigned first_result; /* slot */
+	unsigned first_column; /* the slot of the first key in a group's row */
 	struct name_table groups;
 	struct top_list order;
 	size_t yielded;

@@ -79,6 +79,10 @@ row_sorter_add(struct row_sorter *sorter, struct row *row)
 	struct kept_row *kept;
 	size_t key_size;
 
+	/* Under DESC, the later of two equal writes comes first. */
+	if (sorter->key_count > 0 &&
+	    sorter->keys[sorter->key_count - 1].is_descending)
+		row->position.sequence = ~row->position.sequence;
 	buffer_clear(bytes, SIZE_MAX);
 	row_append_order(row, sorter->keys, sorter->key_count, bytes);
 	if (last != NULL &&

@@ -107,7 +107,9 @@ row_value_write(struct buffer *out, const struct row_value *value)
 {
 	char memory[REPLY_NUMBER_BYTES];
 
-	if (value->kind == ROW_LIST)
+	if (value->kind == ROW_MISSING)
+		resp_write_null(out, 2);
+	else if (value->kind == ROW_LIST)
 		buffer_append_slice(out, value->text);
 	else
 		resp_write_bulk(out, row_value_to_text(value, memory));

@@ -62,9 +62,7 @@ struct row_value row_value_take(struct slice *bytes);
 void row_value_append_order(
     struct buffer *out, struct row_value value, bool is_descending);
 
-/*
- * Appends the value in the Redis protocol, which is the same in both versions.
- */
+/* Appends the value in RESP2. Only a null differs in RESP3. */
 void row_value_write(struct buffer *out, const struct row_value *value);
 
 #endif

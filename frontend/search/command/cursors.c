@@ -2,7 +2,9 @@
 
 #include <inttypes.h>
 
+#include "common/base/text.h"
 #include "common/codec/append.h"
+#include "common/codec/decimal.h"
 #include "common/os/random.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
@@ -60,6 +62,30 @@ cursors_remove_index(struct cursors *cursors, uint64_t index_hash)
 	}
 }
 
+/* A cursor may be read in another protocol than it was opened in. */
+static void
+append_in_resp3(struct buffer *out, struct slice pairs)
+{
+	struct slice rest = pairs;
+	struct slice line;
+	int64_t size;
+
+	while (text_cut_line(&rest, &line)) {
+		if (line.data[0] != '$' ||
+		    !decimal_parse(text_behind(line, 1), &size))
+			continue;
+		if (size >= 0) {
+			rest = text_behind(rest, (size_t)size + 2);
+			continue;
+		}
+		buffer_append(
+		    out, pairs.data, (size_t)(line.data - pairs.data));
+		resp_write_null(out, 3);
+		pairs = rest;
+	}
+	buffer_append_slice(out, pairs);
+}
+
 void
 cursors_write_rows(struct search_reply *reply, struct slice *rows,
     uint64_t count, uint64_t total)
@@ -76,9 +102,12 @@ cursors_write_rows(struct search_reply *reply, struct slice *rows,
 			resp_write_simple(out, "extra_attributes");
 		}
 		resp_write_map(out, reply->protocol, pair_count);
-		buffer_append_slice(out, pairs);
-		if (reply->protocol == 3)
+		if (reply->protocol == 3) {
+			append_in_resp3(out, pairs);
 			reply_end_result(out);
+		} else {
+			buffer_append_slice(out, pairs);
+		}
 		written++;
 	}
 	reply_enclose(out, reply->protocol, written, total);

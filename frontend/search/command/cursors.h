@@ -2,7 +2,7 @@
  * cursors - the unread rows of FT.AGGREGATE ... WITHCURSOR.
  *
  * Rows are kept in a form that suits both protocols: the number of pairs and
- * the size as 32-bit integers, and then the names and values as they are sent.
+ * the size as 32-bit integers, and then the names and values in RESP2.
  */
 #ifndef FRONTEND_SEARCH_COMMAND_CURSORS_H
 #define FRONTEND_SEARCH_COMMAND_CURSORS_H

@@ -1,8 +1,10 @@
 """Random pipelines of FT.AGGREGATE, and the rows that they must return."""
 
+import json
 import math
 import operator
 import random
+import statistics
 from collections.abc import Callable
 from typing import Any
 
@@ -30,12 +32,21 @@ OPERANDS: dict[str, Callable[[dict], Any]] = {
     "(upper(@kind) == 'FILM')": lambda row: row["kind"] == "film",
     "(@kind < lower('GAME'))": lambda row: row["kind"] < "game",
     "floor(log(exp(@n / 8)) + 0.01)": lambda row: row["n"] // 8}
-REDUCERS: dict[tuple, Callable[[list], Any]] = {
-    ("COUNT", 0): len, ("SUM", 1, "@n"): sum, ("MIN", 1, "@n"): min,
-    ("MAX", 1, "@n"): max, ("TOLIST", 1, "@n"): set,
-    ("AVG", 1, "@n"): lambda values: sum(values) / len(values),
-    ("COUNT_DISTINCT", 1, "@n"): lambda values: len(set(values)),
-    ("FIRST_VALUE", 4, "@n", "BY", "@n", "DESC"): max}
+
+
+def of_numbers(reduce: Callable[[list], Any]) -> Callable[[list[dict]], Any]:
+    return lambda rows: reduce([row["n"] for row in rows])
+
+
+REDUCERS: dict[tuple, Callable[[list[dict]], Any]] = {
+    ("COUNT", 0): len, ("SUM", 1, "@n"): of_numbers(sum),
+    ("MIN", 1, "@n"): of_numbers(min), ("MAX", 1, "@n"): of_numbers(max),
+    ("TOLIST", 1, "@n"): of_numbers(set),
+    ("AVG", 1, "@n"): of_numbers(statistics.fmean),
+    ("COUNT_DISTINCT", 1, "@n"): of_numbers(lambda values: len(set(values))),
+    ("FIRST_VALUE", 4, "@n", "BY", "@n", "DESC"): of_numbers(max),
+    ("FIRST_VALUE", 3, "@title", "BY", "@__key"):
+        lambda rows: min(rows, key=operator.itemgetter("__key"))["title"]}
 
 
 def random_expression(chance: random.Random, depth: int) -> Expression:
@@ -75,22 +86,38 @@ def is_same_value(expected: Any, found: Any) -> bool:
 class Pipeline:
     """`words` are the steps, and `rows` their result."""
 
-    def __init__(self, chance: random.Random, rows: dict[str, Row]) -> None:
+    def __init__(self, chance: random.Random, rows: dict[str, Row],
+                 is_json: bool, dialect: int) -> None:
         self.chance = chance
-        self.words: list = ["LOAD", 4, "@__key", "@n", "@kind", "@title"]
-        self.rows = [{"__key": key, "n": row.first("n"),
-                      "kind": row.first("kind"), "title": row.first("title")}
-                     for key, row in rows.items()]
+        self.loaded = ["__key", "n", "kind"]
+        # The only SORTABLE text that may be folded is `title`.
+        self.folds_title = chance.random() < 0.3 and not is_json
+        if not self.folds_title:
+            self.loaded.append("title")
+        self.shows_arrays = is_json and dialect >= 3
+        self.words: list = ["LOAD", len(self.loaded),
+                            *("@" + name for name in self.loaded)]
+        self.rows = [self.load(key, row) for key, row in rows.items()]
+        self.group_columns: list[str] = []
         columns = ["n", "kind"]
+        if self.folds_title:
+            self.filter("exists(@title) || 1", lambda row: True)
         if chance.random() < 0.6:
             self.compute("x")
             columns.append("x")
         columns = chance.sample(columns, chance.randint(1, 2))
         if chance.random() < 0.5:
+            if self.folds_title:
+                columns.append("title")
             self.group(columns)
             self.sort(columns)
         else:
             self.sort([*columns, "__key"])
+
+    def load(self, key: str, row: Row) -> dict:
+        title = row.first("title")
+        return {"__key": key, "n": row.first("n"), "kind": row.first("kind"),
+                "title": title and title.lower() if self.folds_title else title}
 
     def filter(self, text: str, test: Callable[[dict], Any]) -> None:
         self.words += ["FILTER", text]
@@ -113,29 +140,46 @@ class Pipeline:
         self.require("n")
         groups: dict[tuple, list] = {}
         for row in self.rows:
-            groups.setdefault(tuple(map(row.get, columns)), []).append(row["n"])
+            groups.setdefault(tuple(map(row.get, columns)), []).append(row)
         self.words += ["GROUPBY", len(columns), *("@" + one for one in columns)]
         self.rows = [dict(zip(columns, values)) for values in groups]
+        self.group_columns = list(columns)
         for reducer in self.chance.sample(list(REDUCERS), 3):
-            name = "r_" + reducer[0].lower()
+            name = "r%d" % len(self.group_columns)
+            self.group_columns.append(name)
             self.words += ["REDUCE", *reducer, "AS", name]
-            for row, values in zip(self.rows, groups.values()):
-                row[name] = REDUCERS[reducer](values)
+            for row, members in zip(self.rows, groups.values()):
+                row[name] = REDUCERS[reducer](members)
 
     def sort(self, columns: list[str]) -> None:
-        order = [(one, self.chance.choice(("ASC", "DESC"))) for one in columns]
-        self.words += ["SORTBY", 2 * len(order)]
+        chance = self.chance
+        order = [(one, chance.choice(("ASC", "DESC"))) for one in columns]
+        sort: list = ["SORTBY", 2 * len(order)]
         for name, direction in order:
-            self.words += ["@" + name, direction]
+            sort += ["@" + name, direction]
         for name, direction in reversed(order):
             self.rows = sort_missing_last(self.rows, operator.itemgetter(name),
                                           direction)
-        offset, count = self.chance.randrange(3), self.chance.randint(1, 40)
-        self.words += ["LIMIT", offset, count] if offset else ["MAX", count]
+        offset, count = chance.randrange(3), chance.randint(1, 40)
+        page, other = ["LIMIT", offset, count], chance.randint(1, 40)
+        self.words += chance.choice((
+            [*sort, *page], [*page, *sort], [*sort, "MAX", other, *page],
+            ["LIMIT", offset, other, *sort, "MAX", count],
+            ["LIMIT", 1, other, *sort, *page],
+            [*sort, "LIMIT", 0, offset + count, "LIMIT", offset, 99]))
         self.rows = self.rows[offset:offset + count]
+
+    def first_match(self, name: str, value: Any) -> Any:
+        """Takes a value of the reply out of the array of its matches."""
+        if not self.shows_arrays or name not in self.loaded[1:] or not value:
+            return value
+        (match,) = json.loads(value)
+        return match if match is None else str(match).encode()
 
     def check(self, found: list[dict]) -> None:
         for expected, row in zip(self.rows, found):
-            assert all(is_same_value(expected.get(name), row.get(name))
+            assert all(is_same_value(expected.get(name),
+                                     self.first_match(name, row.get(name)))
                        for name in {*expected, *row}), (expected, row)
+            assert self.group_columns in ([], list(row)), row
         assert len(found) == len(self.rows), (self.rows, found)

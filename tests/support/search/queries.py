@@ -150,10 +150,9 @@ class Query:
                         self.sort(keys, name, direction))
 
     def check_aggregate(self) -> None:
-        # From dialect 3 on, LOAD returns the values of JSON as arrays.
-        self.conditions.dialect = min(self.conditions.dialect, 2)
         text, keys, _ = self.conditions.query()
-        pipeline = Pipeline(self.chance, {key: self.rows[key] for key in keys})
+        pipeline = Pipeline(self.chance, {key: self.rows[key] for key in keys},
+                            self.index.is_json, self.conditions.dialect)
         self.command = ("FT.AGGREGATE", self.index.name, text,
                         *self.conditions.options(), *pipeline.words)
         for call in self.calls:
