@@ -10,11 +10,13 @@ $(call library,frontend/search,\
     query/query_lexer.c query/query_parser.c reply/search_reply.c \
     segment/doc_set.c segment/entry_map.c segment/segment.c \
     segment/segment_add.c segment/segment_columns.c segment/segment_file.c \
-    segment/segment_numbers.c segment/segment_records.c \
+    segment/segment_numbers.c segment/segment_pool.c \
+    segment/segment_records.c \
     segment/segment_vectors.c source/field_values.c text/analyzer.c \
     text/term_pattern.c text/words.c vector/vector_code.c \
     vector/vector_kernel.c vector/vector_value.c,\
     common/os common/lsm/table frontend/search/schema frontend/redis/protocol,\
     -lm -lstemmer -lutf8proc)
-$(call unit_tests,frontend/search,test_snapshot test_vector_code,\
+$(call unit_tests,frontend/search,\
+    test_segment_pool test_snapshot test_vector_code,\
     tests/support/search)

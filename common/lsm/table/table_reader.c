@@ -14,6 +14,10 @@
 #include "common/lsm/table/table_reader_private.h"
 #include "common/os/file.h"
 
+/* The codec, the overhead of malloc(), and the kernel's record of a mapping. */
+#define SMALL_PARTS_BYTES 1024U
+#define PAGE_TABLE_ENTRY_BYTES 8U
+
 static enum status open_file(struct table_reader *reader, struct file *file,
     uint64_t size_bytes, struct error *err);
 static enum status check_identity(const struct table_reader *reader,
@@ -103,6 +107,18 @@ table_reader_ranges(
 	if (table_reader_read_ranges(reader, into, err) != STATUS_OK)
 		return table_reader_wrap(reader, err);
 	return STATUS_OK;
+}
+
+size_t
+table_reader_memory_bytes(const struct table_reader *reader)
+{
+	size_t pieces = table_piece_count(reader->map_size);
+
+	/* The seek index's fences take less than a byte for each block. */
+	return sizeof(*reader) + SMALL_PARTS_BYTES + strlen(reader->path) +
+	    reader->tail.capacity + reader->summary.first_key.capacity +
+	    reader->summary.last_key.capacity + reader->block_count +
+	    pieces / 8 + pieces * PAGE_TABLE_ENTRY_BYTES;
 }
 
 const struct table_summary *

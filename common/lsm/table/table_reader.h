@@ -152,6 +152,12 @@ bool table_reader_has_ranges(const struct table_reader *reader);
 enum status table_reader_ranges(struct table_reader *reader,
     struct range_set *into, struct error *err) MUST_CHECK;
 
+/*
+ * Returns about the most memory that a reader with a cache holds outside that
+ * cache, including the kernel's page tables for its mapping.
+ */
+size_t table_reader_memory_bytes(const struct table_reader *reader);
+
 /* Borrowed until the reader is closed. */
 const struct table_summary *
 table_reader_summary(const struct table_reader *reader);

@@ -13,14 +13,6 @@
 #define NAME_FORMAT "%016" PRIx64 "-%016" PRIx64 ".segment"
 #define NAME_BYTES 48
 
-void
-segment_pool_init(struct segment_pool *pool, const char *directory)
-{
-	memset(pool, 0, offsetof(struct segment_pool, name));
-	text_copy(pool->directory, PATH_BYTES_MAX, slice_of_string(directory));
-	TAILQ_INIT(&pool->open_files);
-}
-
 struct segment *
 segment_create(
     struct segment_pool *pool, const struct segment_identity *identity)
@@ -44,18 +36,6 @@ segment_retain(struct segment *segment)
 }
 
 static void
-close_file(struct segment *segment)
-{
-	struct segment_pool *pool = segment->pool;
-
-	table_pin_release(&pool->pin);
-	table_reader_close(segment->reader);
-	segment->reader = NULL;
-	TAILQ_REMOVE(&pool->open_files, segment, link);
-	pool->open_count--;
-}
-
-static void
 free_entries(struct segment *segment)
 {
 	segment->pool->memory_bytes -= segment->memory_bytes;
@@ -73,7 +53,7 @@ segment_release(struct segment *segment)
 	if (--segment->references > 0)
 		return;
 	if (segment->reader != NULL)
-		close_file(segment);
+		segment_pool_close(segment);
 	if (segment->file_bytes == 0) {
 		free_entries(segment);
 	} else if (segment->is_obsolete) {
@@ -143,28 +123,6 @@ segment_fail(struct segment *segment, const char *reason, struct error *err)
 	error_set(err, STATUS_CORRUPT, "%s: %s", name, reason);
 }
 
-static enum status
-open_file(struct segment *segment, struct error *err)
-{
-	struct segment_pool *pool = segment->pool;
-	char path[PATH_BYTES_MAX];
-
-	if (segment->reader != NULL) {
-		TAILQ_REMOVE(&pool->open_files, segment, link);
-	} else {
-		if (pool->open_count == SEGMENT_FILES_OPEN_MAX)
-			close_file(TAILQ_FIRST(&pool->open_files));
-		segment_path(segment, path);
-		if (table_reader_open(path, segment->identity.number,
-			segment->identity.lineage, segment->file_bytes, NULL,
-			&segment->reader, err) != STATUS_OK)
-			return err->code;
-		pool->open_count++;
-	}
-	TAILQ_INSERT_TAIL(&pool->open_files, segment, link);
-	return STATUS_OK;
-}
-
 struct file_read {
 	struct segment *segment;
 	const struct entry_name *name;
@@ -183,7 +141,8 @@ read_file(struct file_read *read,
 {
 	struct error cause;
 
-	if (open_file(read->segment, &cause) == STATUS_OK &&
+	if ((read->segment->reader != NULL ||
+		segment_pool_open(read->segment, &cause) == STATUS_OK) &&
 	    bus_guard_run(run, read, &cause) == STATUS_OK)
 		return;
 	/* A lack of descriptors or memory says nothing about the file. */

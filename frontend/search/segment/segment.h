@@ -16,26 +16,13 @@
 #include <sys/queue.h>
 
 #include "common/base/buffer.h"
-#include "common/lsm/table/table_reader.h"
-#include "common/os/path.h"
 #include "frontend/search/segment/doc_set.h"
 #include "frontend/search/segment/entry_map.h"
+#include "frontend/search/segment/segment_pool.h"
 
-#define SEGMENT_FILES_OPEN_MAX 256U
 #define SEGMENT_LINEAGE_BYTES 16
 
 TAILQ_HEAD(segment_queue, segment);
-
-/* The state that all segments share. */
-struct segment_pool {
-	char directory[PATH_BYTES_MAX];
-	size_t memory_bytes; /* of the segments in memory */
-	/* Private: */
-	struct segment_queue open_files; /* the least recently used is first */
-	size_t open_count;
-	struct table_pin pin;
-	uint8_t name[KEY_BYTES_MAX];
-};
 
 /* A file is valid only under its name, and for its store's history. */
 struct segment_identity {
@@ -51,6 +38,7 @@ struct segment {
 	uint32_t document_count; /* live or not */
 	size_t memory_bytes; /* that it takes, or took, in memory */
 	uint64_t file_bytes; /* 0: it is in memory */
+	size_t reader_bytes; /* the memory of its file while that is open */
 	/* The start of its least and greatest keys: see segment_records.c. */
 	struct buffer first_key;
 	struct buffer last_key;
@@ -75,10 +63,8 @@ struct segment {
 	struct entry_map scratch; /* not written to the file */
 	/* Private: */
 	struct table_reader *reader;
-	TAILQ_ENTRY(segment) link;
+	size_t open_position; /* in the pool */
 };
-
-void segment_pool_init(struct segment_pool *pool, const char *directory);
 
 /* Creates an empty segment in memory. */
 struct segment *segment_create(

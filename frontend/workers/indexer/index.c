@@ -269,7 +269,7 @@ index_get_figures(const struct index *index)
 		figures.failures += segment->failed_count;
 		figures.disk_bytes += segment->file_bytes;
 		figures.memory_bytes += sizeof(*segment) +
-		    segment->document_count / 8 +
+		    segment->document_count / 8 + segment->reader_bytes +
 		    (segment->file_bytes == 0 ? segment->memory_bytes : 0);
 	}
 	return figures;

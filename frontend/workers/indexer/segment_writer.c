@@ -15,6 +15,8 @@
 
 #define BYTES_MAX ((size_t)192 << 20)
 #define SEGMENT_BYTES_MAX ((size_t)64 << 20)
+/* Most of this is page tables, for about 60 GiB of files. */
+#define OPEN_FILES_BYTES_MAX ((size_t)128 << 20)
 /* An idle segment is written, so that a restart need not index it again. */
 #define IDLE_TICKS_MAX 60U
 
@@ -140,6 +142,8 @@ segment_writer_read_budget(struct segment_writer *writer)
 	writer->bytes_max = memory_budget(BUDGET_OPEN_SEGMENTS, BYTES_MAX);
 	writer->segment_bytes_max =
 	    u64_min(SEGMENT_BYTES_MAX, writer->bytes_max / 2);
+	segment_pool_limit(&writer->pool,
+	    memory_budget(BUDGET_OPEN_FILES, OPEN_FILES_BYTES_MAX));
 }
 
 void
