@@ -6,7 +6,7 @@
 #include "common/command/limits.h"
 
 /* Changes with the layout, the rules for words, or the codes of vectors. */
-#define SEGMENT_VERSION 1
+#define SEGMENT_VERSION 2
 #define SEGMENT_DOCUMENTS_MAX 65536U
 
 /* The name of an entry is its kind, a field in two bytes, and a suffix. */

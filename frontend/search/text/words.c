@@ -5,7 +5,6 @@
 #include "common/base/text.h"
 #include "common/codec/utf8.h"
 
-#define BYTE_ORDER_MARK 0xfeffU
 #define FINAL_SIGMA 0x3c2
 #define SIGMA 0x3c3
 /* A byte that is not UTF-8 has this code, plus its value. */
@@ -24,16 +23,6 @@ is_escape(struct slice text)
 {
 	return text.data[0] == '\\' && text.size > 1 && text.data[1] < 0x80 &&
 	    !isalnum(text.data[1]);
-}
-
-static bool
-is_wide_blank(uint32_t code)
-{
-	utf8proc_category_t category = utf8proc_category((int32_t)code);
-
-	return code == BYTE_ORDER_MARK ||
-	    (category >= UTF8PROC_CATEGORY_ZS &&
-		category <= UTF8PROC_CATEGORY_ZP);
 }
 
 uint32_t
@@ -56,22 +45,17 @@ words_take_character(struct slice *text)
 size_t
 words_span(struct slice text)
 {
-	struct slice rest = text;
+	size_t size = 0;
 
-	while (rest.size > 0) {
-		struct slice after = rest;
-
-		if (is_ascii_letter(rest.data[0]))
-			rest = text_behind(rest, 1);
-		else if (is_escape(rest))
-			rest = text_behind(rest, 2);
-		else if (rest.data[0] >= 0x80 &&
-		    !is_wide_blank(words_take_character(&after)))
-			rest = after;
+	while (size < text.size) {
+		if (is_ascii_letter(text.data[size]) || text.data[size] >= 0x80)
+			size++;
+		else if (is_escape(text_behind(text, size)))
+			size += 2;
 		else
 			break;
 	}
-	return text.size - rest.size;
+	return size;
 }
 
 static void
@@ -148,7 +132,7 @@ words_next(struct slice *text, struct buffer *word)
 	while ((size = words_span(*text)) == 0) {
 		if (text->size == 0)
 			return false;
-		(void)words_take_character(text);
+		*text = text_behind(*text, 1);
 	}
 	words_fold(slice_of(text->data, size), word);
 	if (memchr(text->data, '\\', size) != NULL)

@@ -1,8 +1,9 @@
 /*
  * words - splits text into words, and folds their case.
  *
- * A word ends at a blank, a control character, or ASCII punctuation other than
- * `_`, unless a backslash precedes it. Bytes that are not UTF-8 are letters.
+ * A word ends at any ASCII character but a letter, a digit or `_`, unless a
+ * backslash precedes it. All other bytes are letters, even Unicode's blanks:
+ * libraries keep names in TEXT fields, and escape only ASCII.
  * A change of these rules needs a new SEGMENT_VERSION.
  *
  * Threads  Pure.

@@ -166,7 +166,7 @@ class Conditions:
         for field in fields:
             is_exact = self.is_verbatim or "NOSTEM" in field.options
             keys |= self.with_term(field, {word} if is_exact else set(
-                STEMS.get(word, word).split()))
+                STEMS.get(word, word).split(" ")))
         text = self.term(vary_case(self.chance, word))
         if self.index.stop_words and self.chance.random() < 0.1:
             return Condition("%s %s" % (self.index.stop_words[0], text), keys,

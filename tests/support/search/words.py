@@ -9,8 +9,9 @@ import string
 FAMILIES = ("run runs running", "fold folds folded folding", "chair chairs",
             "connect connected connection", "table tables", "cable", "stable",
             "red", "bed", "green", "north", "forth", "runway", "chart", "café",
-            "über", "дом", "snake_case", "x86", "e-mail", "zebra", "quartz")
-STEMS = {word: family for family in FAMILIES for word in family.split()}
+            "über", "дом", "snake_case", "x86", "e-mail", "zebra", "quartz",
+            "森田", "森田\u3000花子", "red\u00a0bed", "\ufeffchart")
+STEMS = {word: family for family in FAMILIES for word in family.split(" ")}
 WORDS = list(STEMS)
 # The default stop words that the documents use.
 STOP_WORDS = ("the", "of", "with")
@@ -19,7 +20,7 @@ TAGS = ("red", "Red", "green", "grey", "blue", "dark blue", "a-b", "x@y.org",
 SEPARATORS = (" ",) * 8 + (", ", ". ", "-", "\n", "\t", " (", "/", "'", ": ")
 
 PUNCTUATION = re.escape(string.punctuation.replace("_", ""))
-WORD = re.compile(r"(?:\\.|[^\s%s])+" % PUNCTUATION)
+WORD = re.compile(r"(?:\\.|[^\s%s])+" % PUNCTUATION, re.ASCII)
 SPECIAL = re.compile(r"[ %s]" % PUNCTUATION)
 
 
