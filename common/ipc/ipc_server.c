@@ -76,7 +76,7 @@ struct ipc_server {
 	struct request_list postponed;
 	struct request_list resumed; /* they wait for a free request */
 	struct loop_task resumption;
-	struct ipc_request requests[IPC_REQUESTS_MAX];
+	struct ipc_request *requests;
 };
 
 static void on_acceptable(void *context, unsigned ready);
@@ -117,7 +117,11 @@ ipc_server_create(struct loop *loop, const struct ipc_server_options *options,
 	TAILQ_INIT(&server->resumed);
 	server->resumption.run = hand_over_resumed;
 	server->resumption.context = server;
-	for (int i = 0; i < IPC_REQUESTS_MAX; i++) {
+	if (options->requests_max == 0)
+		server->options.requests_max = IPC_REQUESTS_MAX;
+	server->requests = mem_new_array(
+	    server->options.requests_max, sizeof(*server->requests));
+	for (unsigned i = 0; i < server->options.requests_max; i++) {
 		server->requests[i].server = server;
 		TAILQ_INSERT_TAIL(&server->free, &server->requests[i], link);
 	}
@@ -467,8 +471,9 @@ ipc_server_close(struct ipc_server *server)
 		return;
 	while (!TAILQ_EMPTY(&server->clients))
 		client_close(TAILQ_FIRST(&server->clients));
-	for (int i = 0; i < IPC_REQUESTS_MAX; i++)
+	for (unsigned i = 0; i < server->options.requests_max; i++)
 		buffer_deinit(&server->requests[i].message);
+	mem_free(server->requests);
 	loop_task_cancel(server->loop, &server->turn_end);
 	loop_task_cancel(server->loop, &server->resumption);
 	loop_timer_close(server->pause);

@@ -11,7 +11,7 @@
  * Ownership  A request belongs to the server; it is valid until it is
  *            answered. Its payload is borrowed until then.
  * Threads    All on the loop's thread.
- * Limits     IPC_REQUESTS_MAX requests are handed over and unanswered; more
+ * Limits     `requests_max` requests are handed over and unanswered; more
  *            wait in the sockets. Postponed requests count only towards the
  *            limit of their connection.
  */
@@ -40,6 +40,7 @@ struct ipc_server_options {
 	void *context;
 	/* More wait to be accepted. 0: each frontend may have only a few. */
 	unsigned connections_max;
+	unsigned requests_max; /* 0: IPC_REQUESTS_MAX */
 };
 
 /* STATUS_INVALID for a path that is too long, BUSY where another serves. */

@@ -1,5 +1,6 @@
 #include "frontend/redis/search/indexer_link.h"
 
+#include <limits.h>
 #include <sys/queue.h>
 
 #include "common/base/arithmetic.h"
@@ -18,8 +19,12 @@
 #include "frontend/core/worker/front.h"
 #include "common/os/clock.h"
 
-/* The indexer alternates between queries, so a short one passes long ones. */
-#define CONNECTIONS_MAX 8U
+/* A frontend may have these however few descriptors there are. */
+#define CONNECTIONS_ASSURED 8U
+/* A generous estimate of a frontend's descriptors that are not connections. */
+#define OTHER_DESCRIPTORS 64U
+/* Connections but the first are closed if they were not used for this long. */
+#define IDLE_MS 10000U
 
 #define PAUSE_MS_MIN 2U
 #define PAUSE_MS_MAX 50U
@@ -42,17 +47,21 @@ enum query_state {
 struct connection {
 	struct indexer_link *link;
 	struct ipc_client *client;
+	bool is_up;
 	uint64_t incarnation; /* of the indexer */
+	uint64_t used_ms;
 	struct indexer_query *query; /* in flight; NULL after a cancellation */
 };
 
 struct indexer_link {
 	struct front *front;
-	struct connection connections[CONNECTIONS_MAX];
+	struct connection connections[SEARCH_CONNECTIONS_MAX];
 	unsigned connection_count;
 	unsigned up_count;
 	uint64_t lost_ms; /* when a connection was last lost */
+	struct loop_timer *idle_timer;
 	TAILQ_HEAD(, indexer_query) queue;
+	unsigned queued_count;
 };
 
 struct indexer_query {
@@ -85,13 +94,19 @@ waited_ms(const struct indexer_query *query)
 static void
 move_query(struct indexer_query *query, enum query_state state)
 {
-	if (query->state == QUERY_QUEUED)
-		TAILQ_REMOVE(&query->link->queue, query, queue_link);
-	else if (query->state == QUERY_SENT)
+	struct indexer_link *link = query->link;
+
+	if (query->state == QUERY_QUEUED) {
+		TAILQ_REMOVE(&link->queue, query, queue_link);
+		link->queued_count--;
+	} else if (query->state == QUERY_SENT) {
 		query->connection->query = NULL;
+	}
 	query->state = state;
-	if (state == QUERY_QUEUED)
-		TAILQ_INSERT_TAIL(&query->link->queue, query, queue_link);
+	if (state == QUERY_QUEUED) {
+		TAILQ_INSERT_TAIL(&link->queue, query, queue_link);
+		link->queued_count++;
+	}
 }
 
 /* Reports the result from the timer, when no caller is using the queue. */
@@ -132,6 +147,7 @@ on_ready(void *context, uint64_t incarnation)
 {
 	struct connection *connection = context;
 
+	connection->is_up = true;
 	connection->incarnation = incarnation;
 	connection->link->up_count++;
 	dispatch_queries(connection->link);
@@ -176,6 +192,7 @@ on_lost(void *context)
 	struct indexer_link *link = connection->link;
 	struct indexer_query *query = connection->query;
 
+	connection->is_up = false;
 	link->up_count--;
 	link->lost_ms = loop_now_ms(link->front->loop);
 	if (query == NULL)
@@ -206,12 +223,68 @@ add_connection(struct indexer_link *link, struct error *err)
 
 	path_join(path, settings_string(link->front->settings, "runtime_dir"),
 	    SEARCH_SOCKET_NAME);
-	connection->link = link;
+	*connection = (struct connection){
+	    .link = link, .used_ms = loop_now_ms(link->front->loop)};
 	if (ipc_client_create(link->front->loop, &options, &connection->client,
 		err) != STATUS_OK)
 		return err->code;
-	link->connection_count++;
+	if (++link->connection_count == 2)
+		loop_timer_start(link->idle_timer, IDLE_MS);
 	return STATUS_OK;
+}
+
+/*
+ * The indexer has the same limit on descriptors as this worker. It needs them
+ * for the workers of both ports, and for their successors in a handover.
+ */
+static bool
+has_spare_descriptor(const struct indexer_link *link)
+{
+	const struct front *front = link->front;
+	uint64_t limit = net_connections_max(UINT_MAX);
+	uint64_t workers = settings_has(front->settings, "workers")
+	    ? settings_u64(front->settings, "workers")
+	    : 1;
+
+	return link->connection_count < limit / (4 * workers) &&
+	    net_stream_count(front->net) + link->connection_count +
+		OTHER_DESCRIPTORS <
+	    limit;
+}
+
+/* One connection is enough to notice the start of an indexer that is down. */
+static bool
+needs_connection(const struct indexer_link *link)
+{
+	unsigned count = link->connection_count;
+
+	if (link->queued_count <= count - link->up_count ||
+	    count == SEARCH_CONNECTIONS_MAX ||
+	    (count > 0 && link->up_count == 0))
+		return false;
+	return count < CONNECTIONS_ASSURED || has_spare_descriptor(link);
+}
+
+/* Queries take the first free connection, so the idle ones are the last. */
+static void
+close_idle_connections(void *context)
+{
+	struct indexer_link *link = context;
+	uint64_t now_ms = loop_now_ms(link->front->loop);
+
+	while (link->connection_count > 1) {
+		struct connection *last =
+		    &link->connections[link->connection_count - 1];
+
+		if (now_ms < last->used_ms + IDLE_MS ||
+		    (last->is_up && !ipc_client_is_ready(last->client))) {
+			loop_timer_start(link->idle_timer, IDLE_MS);
+			return;
+		}
+		ipc_client_close(last->client);
+		link->up_count -= last->is_up;
+		link->connection_count--;
+	}
 }
 
 static void
@@ -222,6 +295,7 @@ send_query(struct connection *connection, struct indexer_query *query)
 	move_query(query, QUERY_SENT);
 	query->connection = connection;
 	connection->query = query;
+	connection->used_ms = loop_now_ms(query->link->front->loop);
 	query->request.waited_ms = waited_ms(query);
 	query->request.fresh_ns = query->fresh_ns;
 	search_request_encode(&payload, &query->request);
@@ -239,10 +313,12 @@ dispatch_queries(struct indexer_link *link)
 			send_query(&link->connections[i], query);
 		query = TAILQ_FIRST(&link->queue);
 	}
-	if (query != NULL && link->up_count == link->connection_count &&
-	    link->connection_count < CONNECTIONS_MAX &&
-	    add_connection(link, &query->result.error) != STATUS_OK)
-		end_query(query);
+	/* Each takes several turns of a busy indexer, so they open together. */
+	while (query != NULL && needs_connection(link))
+		if (add_connection(link, &query->result.error) != STATUS_OK) {
+			end_query(query);
+			return;
+		}
 }
 
 struct indexer_link *
@@ -251,6 +327,8 @@ indexer_link_create(struct front *front)
 	struct indexer_link *link = mem_new(sizeof(*link));
 
 	link->front = front;
+	link->idle_timer =
+	    loop_timer_create(front->loop, close_idle_connections, link);
 	TAILQ_INIT(&link->queue);
 	return link;
 }
@@ -262,6 +340,7 @@ indexer_link_close(struct indexer_link *link)
 		return;
 	for (unsigned i = 0; i < link->connection_count; i++)
 		ipc_client_close(link->connections[i].client);
+	loop_timer_close(link->idle_timer);
 	mem_free(link);
 }
 

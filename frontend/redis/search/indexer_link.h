@@ -1,6 +1,6 @@
 /*
- * indexer_link - carries a frontend's queries to the node's indexer, over a few
- * connections that it opens when they are needed. It knows no protocol.
+ * indexer_link - carries a frontend's queries to the node's indexer, over
+ * connections that are open while they are needed. It knows no protocol.
  *
  * A query whose index is not ready pauses without a connection, and is sent
  * again. So is one that was in flight when the indexer died, but only once.

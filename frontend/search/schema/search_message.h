@@ -19,6 +19,8 @@
 #include "common/base/buffer.h"
 
 #define SEARCH_SOCKET_NAME "indexer.sock" /* in the runtime directory */
+/* The indexer alternates between queries, so a short one passes long ones. */
+#define SEARCH_CONNECTIONS_MAX 64U /* of one frontend */
 #define SEARCH_REPLY_BYTES_MAX ((size_t)64 << 20)
 #define SEARCH_QUERY_BYTES_MAX (1U << 20)
 /* All words of a request, counting 16 more bytes for each. */

@@ -230,8 +230,9 @@ on_start(void *context, struct worker *worker, struct error *err)
 	struct loop *loop = worker_loop(worker);
 	struct indexer *indexer = context;
 	char path[PATH_BYTES_MAX];
-	struct ipc_server_options server = {
-	    path, on_request, run_turn, .context = indexer};
+	/* The slow queries of one frontend leave room for those of others. */
+	struct ipc_server_options server = {path, on_request, run_turn,
+	    .context = indexer, .requests_max = 2 * SEARCH_CONNECTIONS_MAX};
 
 	bus_guard_install();
 	indexer->worker = worker;

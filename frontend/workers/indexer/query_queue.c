@@ -12,6 +12,7 @@
 
 #define QUERY_BYTES_MAX ((size_t)512 << 20)
 #define SLICE_NS 2000000U
+#define TURN_NS (4 * (uint64_t)SLICE_NS)
 /* Most waits are for the last few writes, and end within this time. */
 #define HOLD_MS 20U
 /* An index that stays at a target falls behind, so it first tries without. */
@@ -344,26 +345,37 @@ run_slice(struct queued_query *query)
 	finish(query);
 }
 
+/*
+ * A new query gets its first slice at once. The others take turns across calls,
+ * so that their number delays neither new queries nor indexing.
+ */
 bool
 query_queue_run(struct query_queue *queue)
 {
+	uint64_t until_ns = clock_monotonic_ns(&clock_system) + TURN_NS;
+	struct query_list served = TAILQ_HEAD_INITIALIZER(served);
 	struct queued_query *next;
 	bool is_running = false;
 
 	queue->turn++;
 	for (struct queued_query *query = TAILQ_FIRST(&queue->queries);
 	     query != NULL; query = next) {
+		next = TAILQ_NEXT(query, link);
 		if (query->phase != QUERY_RUNNING)
 			try_start(query);
+		else if (is_running &&
+		    clock_monotonic_ns(&clock_system) >= until_ns)
+			continue;
 		if (query->phase == QUERY_RUNNING)
 			run_slice(query);
-		next = TAILQ_NEXT(query, link);
-		if (query->ipc != NULL) {
-			is_running |= query->phase == QUERY_RUNNING;
+		TAILQ_REMOVE(&queue->queries, query, link);
+		if (query->ipc == NULL) {
+			close_query(query);
 			continue;
 		}
-		TAILQ_REMOVE(&queue->queries, query, link);
-		close_query(query);
+		is_running |= query->phase == QUERY_RUNNING;
+		TAILQ_INSERT_TAIL(&served, query, link);
 	}
+	TAILQ_CONCAT(&queue->queries, &served, link);
 	return is_running;
 }

@@ -19,7 +19,7 @@ struct query_queue {
 	struct query_memory memory;
 	struct cursors cursors;
 	struct match_scratch *scratch; /* made for the first query */
-	TAILQ_HEAD(, queued_query) queries;
+	TAILQ_HEAD(query_list, queued_query) queries;
 	uint64_t turn;
 };
 
@@ -33,7 +33,7 @@ void query_queue_add(struct query_queue *queue, struct ipc_request *request,
     struct slice payload);
 
 /*
- * Gives each query a slice of time. Call right after a round that began after
+ * Gives queries a slice of time each. Call right after a round that began after
  * their arrival, also if it failed. Returns true if more could be done now.
  */
 bool query_queue_run(struct query_queue *queue);
