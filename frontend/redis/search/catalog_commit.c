@@ -39,7 +39,8 @@ make_plan(struct resp *resp, const struct catalog_change *change,
 {
 	*plan = (struct catalog_plan){.catalog = {.reader = &resp->tcp->reader,
 					  .database = resp->client.database},
-	    .counts = resp->tcp->resp->catalog_counts};
+	    .counts = resp->tcp->resp->catalog_counts,
+	    .missing_note = search_missing_note(resp)};
 	plan->user = identity_rights(&resp->session->identity, &plan->error);
 	if (plan->user != NULL)
 		catalog_plan_make(plan, change);

@@ -27,6 +27,17 @@ check_that(struct catalog_plan *plan, bool holds, const char *refusal)
 }
 
 static bool
+check_index_exists(struct catalog_plan *plan, const char *refusal)
+{
+	if (plan->index.sequence != 0)
+		return true;
+	plan->verdict = PLAN_REFUSED;
+	error_set(
+	    &plan->error, STATUS_INVALID, "%s%s", refusal, plan->missing_note);
+	return false;
+}
+
+static bool
 check_rights(
     struct catalog_plan *plan, struct slice definition, unsigned rights)
 {
@@ -84,7 +95,7 @@ resolve_index(struct catalog_plan *plan, struct slice name, const char *missing)
 	    &plan->catalog, name, &plan->index, &plan->error);
 
 	return check_status(plan, status) &&
-	    check_that(plan, plan->index.sequence != 0, missing) &&
+	    check_index_exists(plan, missing) &&
 	    check_rights(plan, plan->index.value, KEY_READ);
 }
 
@@ -190,8 +201,8 @@ plan_alias(struct catalog_plan *plan, const struct catalog_change *change)
 
 	if (!check_name(plan, change->name) ||
 	    !read_entry(plan, CATALOG_INDEX, change->words[0], &plan->index) ||
-	    !check_that(plan, plan->index.sequence != 0,
-		"Unknown index name (or name is an alias itself)") ||
+	    !check_index_exists(
+		plan, "Unknown index name (or name is an alias itself)") ||
 	    !check_rights(plan, plan->index.value, KEY_READ) ||
 	    !read_entry(plan, CATALOG_INDEX, change->name, &namesake) ||
 	    !check_that(plan, namesake.sequence == 0,

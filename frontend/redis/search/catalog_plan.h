@@ -45,11 +45,12 @@ enum plan_verdict {
 	PLAN_DENIED, /* the same, since the user lacks rights */
 };
 
-/* The caller sets the first three fields, and zeroes the rest. */
+/* The caller sets the first four fields, and zeroes the rest. */
 struct catalog_plan {
 	struct search_catalog catalog;
 	const struct user *user;
 	struct catalog_counts *counts;
+	const char *missing_note; /* ends the error about a missing index */
 	enum plan_verdict verdict;
 	struct error error;
 	struct catalog_entry index; /* that the change is about */

@@ -2,6 +2,7 @@
 
 #include "common/base/mem_release.h"
 #include "common/codec/checksum.h"
+#include "common/worker/settings.h"
 #include "frontend/core/session/refusals.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/search/catalog_plan.h"
@@ -25,6 +26,15 @@ search_deny(struct resp_call *call, struct slice name)
 	    slice_of_string(identity_name(call->identity)));
 	resp_write_error(call->out, SEARCH_ERROR_NO_RIGHTS);
 	return ANSWER_DENIED;
+}
+
+const char *
+search_missing_note(const struct resp *resp)
+{
+	/* mem0's store for Valkey creates its index only after these words. */
+	return settings_has(resp->tcp->front->settings, "valkey_version")
+	    ? " (not found)"
+	    : "";
 }
 
 bool
@@ -56,10 +66,12 @@ start_query(struct resp *resp, struct search_catalog *catalog,
 		return resp_reply_failure(call, &err);
 	/* Client libraries match both texts. */
 	if (index.sequence == 0 && request->verb == SEARCH_INFO)
-		return resp_refuse(call, "Unknown index name");
+		return resp_refuse(
+		    call, "Unknown index name%s", search_missing_note(resp));
 	if (index.sequence == 0)
-		return resp_refuse(call, "%.*s: no such index",
-		    TEXT_SHOWN(request->index, NAME_SHOWN_BYTES));
+		return resp_refuse(call, "%.*s: no such index%s",
+		    TEXT_SHOWN(request->index, NAME_SHOWN_BYTES),
+		    search_missing_note(resp));
 	if (!search_catalog_allows(catalog, user, index.value, KEY_READ))
 		return search_deny(call, request->index);
 	request->index = index.name;

@@ -20,4 +20,7 @@ enum answer search_deny(struct resp_call *call, struct slice name);
  */
 bool search_query_is_repeatable(const struct resp *resp);
 
+/* Returns the text that ends each error about a missing index. */
+const char *search_missing_note(const struct resp *resp);
+
 #endif
