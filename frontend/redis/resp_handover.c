@@ -184,6 +184,16 @@ resp_code(struct session *session, struct state_coder *coder)
 }
 
 void
+resp_code_optional(struct session *session, struct state_coder *coder)
+{
+	struct resp *resp = session->protocol_state;
+
+	state_buffer(coder, &resp->client.library_name, CLIENT_NAME_BYTES_MAX);
+	state_buffer(
+	    coder, &resp->client.library_version, CLIENT_NAME_BYTES_MAX);
+}
+
+void
 resp_code_worker(void *context, struct state_coder *coder)
 {
 	struct tcp_shared *tcp = context;

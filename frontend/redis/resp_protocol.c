@@ -775,6 +775,7 @@ static const struct queued_read_protocol queued_reads = {
 		.is_new = resp_stop_is_new, .reroute = resp_drain_reroute,  \
 		.is_in_transaction = resp_stop_is_in_transaction,           \
 		.progress = resp_progress, .code = resp_code,               \
+		.code_optional = resp_code_optional,                        \
 		.queued_reads = &queued_reads,                              \
 	}
 

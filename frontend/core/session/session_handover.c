@@ -50,6 +50,14 @@ code_session(struct session *session, struct state_coder *coder)
 		session->protocol->code(session, coder);
 }
 
+static void
+code_optional(struct session *session, struct state_coder *coder)
+{
+	if (session->protocol != NULL &&
+	    session->protocol->code_optional != NULL)
+		session->protocol->code_optional(session, coder);
+}
+
 void
 session_encode(struct session *session, struct state_coder *coder)
 {
@@ -65,7 +73,9 @@ session_encode(struct session *session, struct state_coder *coder)
 	code_head(&head, coder);
 	stream_encode(session->stream, coder);
 	code_session(session, coder);
-	/* The field is optional and last, so other records suit 0.6.0. */
+	/* Release 0.6.0 refuses a record with any further field. */
+	if (!session->front->stop.is_rollback)
+		code_optional(session, coder);
 	if (spooled != NULL)
 		spool_input_encode(spooled, coder);
 }
@@ -169,6 +179,8 @@ session_decode(
 	session->counted_bytes =
 	    stream_received_bytes(stream) - stream_input(stream).size;
 	code_session(session, coder);
+	if (coder->input.size > 0)
+		code_optional(session, coder);
 	if (coder->input.size > 0)
 		decode_spooled_request(session, coder);
 	if (!state_require(coder, coder->input.size == 0) ||

@@ -121,7 +121,7 @@ describe(const struct resp_server *server, const struct session *session,
 	    " idle=%" PRIu64 " flags=%s db=%u sub=%u psub=%u ssub=%u multi=%d "
 	    "qbuf=%zu qbuf-free=0 argv-mem=0 multi-mem=%zu rbs=0 rbp=0 obl=%zu "
 	    "oll=0 omem=0 tot-mem=%zu events=%s cmd=%s user=%s "
-	    "redir=%" PRId64 " resp=%u\n",
+	    "redir=%" PRId64 " resp=%u lib-name=%.*s lib-ver=%.*s\n",
 	    number_of(server, session), peer, local, stream_fd(stream),
 	    (int)buffer_size(&client->name),
 	    (const char *)buffer_slice(&client->name).data,
@@ -135,7 +135,11 @@ describe(const struct resp_server *server, const struct session *session,
 	    waiting > 0 ? "rw" : "r", command,
 	    identity_name(&session->identity),
 	    resp->tracker != NULL ? (int64_t)resp->tracker->redirect : -1,
-	    client->is_resp3 ? 3 : 2);
+	    client->is_resp3 ? 3 : 2,
+	    TEXT_SHOWN(
+		buffer_slice(&client->library_name), CLIENT_NAME_BYTES_MAX),
+	    TEXT_SHOWN(
+		buffer_slice(&client->library_version), CLIENT_NAME_BYTES_MAX));
 }
 
 /* The types that Redis knows; the others no client here has. */

@@ -71,6 +71,8 @@ struct resp_session {
 	struct resp_watches *watches; /* or NULL */
 	struct resp_transaction *transaction; /* from MULTI to EXEC, or NULL */
 	struct buffer name;
+	struct buffer library_name; /* CLIENT SETINFO; RESET keeps both */
+	struct buffer library_version;
 	struct turn_work work;
 };
 

@@ -247,20 +247,28 @@ resp_run_client_setname(struct resp_call *call)
 	return ANSWER_REPLIED;
 }
 
-/* Nothing here shows the library's name, so it is checked and let go. */
 enum answer
 resp_run_client_setinfo(struct resp_call *call)
 {
 	struct slice what = call->arguments[2];
+	struct slice value = call->arguments[3];
+	bool is_library_name = resp_is_word(what, "lib-name");
+	struct buffer *stored = is_library_name
+	    ? &call->session->library_name
+	    : &call->session->library_version;
 
-	if (!resp_is_word(what, "lib-name") && !resp_is_word(what, "lib-ver"))
+	if (!is_library_name && !resp_is_word(what, "lib-ver"))
 		return resp_refuse(call, "ERR Unrecognized option '%.*s'",
 		    TEXT_SHOWN(what, 128));
-	if (!is_name(call->arguments[3]))
+	if (!is_name(value))
 		return resp_refuse(call,
 		    "ERR %s cannot contain spaces, newlines or special "
 		    "characters.",
-		    resp_is_word(what, "lib-name") ? "lib-name" : "lib-ver");
+		    is_library_name ? "lib-name" : "lib-ver");
+	/* Earlier releases accepted any length, so a long text is only cut. */
+	if (value.size > CLIENT_NAME_BYTES_MAX)
+		value.size = CLIENT_NAME_BYTES_MAX;
+	buffer_replace(stored, value);
 	resp_write_simple(call->out, "OK");
 	return ANSWER_REPLIED;
 }

@@ -466,4 +466,6 @@ resp_session_deinit(struct resp_session *session)
 	resp_transaction_close(session->transaction);
 	resp_watches_free(session);
 	buffer_deinit(&session->name);
+	buffer_deinit(&session->library_name);
+	buffer_deinit(&session->library_version);
 }
