@@ -58,12 +58,24 @@ static struct query_term *
 parse_wildcard(struct lexer *lexer, bool folds)
 {
 	struct slice rest = lexer->rest;
+	struct slice pattern;
+	struct slice name;
 
 	if (!text_take(&rest, "w") || lexer_quoted_size(rest) == 0)
 		return NULL;
 	lexer->rest = rest;
-	return create_term(
-	    lexer, TERM_PATTERN, lexer_take_quoted(lexer), folds);
+	name = pattern = lexer_take_quoted(lexer);
+	/* w'$5*' has more than a name, and so is a pattern itself. */
+	if (text_take(&name, "$") && name.size > 0 &&
+	    words_span(name) == name.size) {
+		buffer_replace(&lexer->token, name);
+		words_unescape(&lexer->token);
+		pattern =
+		    lexer_find_parameter(lexer, buffer_slice(&lexer->token));
+	}
+	/* Only the empty pattern finds the empty values of INDEXEMPTY. */
+	return create_term(lexer, pattern.size > 0 ? TERM_PATTERN : TERM_EXACT,
+	    pattern, folds);
 }
 
 static struct query_term *

@@ -136,12 +136,11 @@ lexer_take_name(struct lexer *lexer)
 	return take_token(lexer, words_span(lexer->rest));
 }
 
-static struct slice
-take_parameter(struct lexer *lexer)
+struct slice
+lexer_find_parameter(struct lexer *lexer, struct slice name)
 {
 	const struct arguments *parameters = &lexer->query->parameters;
 	struct query_budget *budget = lexer->query->budget;
-	struct slice name = lexer_take_name(lexer);
 
 	for (size_t i = 0; i + 1 < parameters->count; i += 2)
 		if (slice_equal(parameters->next[i], name)) {
@@ -152,6 +151,12 @@ take_parameter(struct lexer *lexer)
 	budget_fail(budget, "No such parameter `%.*s`",
 	    TEXT_SHOWN(name, ARGUMENT_SHOWN_BYTES));
 	return name;
+}
+
+static struct slice
+take_parameter(struct lexer *lexer)
+{
+	return lexer_find_parameter(lexer, lexer_take_name(lexer));
 }
 
 struct slice

@@ -38,6 +38,9 @@ size_t lexer_term_size(struct slice text);
 /* Consumes a word, and unescapes it. */
 struct slice lexer_take_name(struct lexer *lexer);
 
+/* Returns the value that PARAMS gives to this name. */
+struct slice lexer_find_parameter(struct lexer *lexer, struct slice name);
+
 /* Consumes a word, a number or a parameter, and returns its value. */
 struct slice lexer_take_value(struct lexer *lexer);
 

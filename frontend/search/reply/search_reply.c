@@ -38,8 +38,7 @@ reply_resolve_field(const struct query *query, struct slice identifier)
 	field->flags = FIELD_UNF;
 	before = budget->memory.size_bytes;
 	if (query->definition->is_json &&
-	    document_path_parse(
-		identifier, &budget->memory, &field->path, &cause) != STATUS_OK)
+	    definition_parse_path(field, &budget->memory, &cause) != STATUS_OK)
 		budget_fail(budget, "Invalid JSONPath `%.*s`: %s",
 		    TEXT_SHOWN(identifier, ARGUMENT_SHOWN_BYTES), cause.text);
 	(void)budget_charge(budget, budget->memory.size_bytes - before);

@@ -204,8 +204,7 @@ parse_path(
 {
 	struct error cause;
 
-	if (document_path_parse(
-		field->identifier, memory, &field->path, &cause) != STATUS_OK)
+	if (definition_parse_path(field, memory, &cause) != STATUS_OK)
 		arguments_fail(args, "Invalid JSONPath `%.*s`: %s",
 		    TEXT_SHOWN(field->identifier, ARGUMENT_SHOWN_BYTES),
 		    cause.text);
@@ -320,6 +319,28 @@ definition_decode(struct slice stored, struct arena *memory,
 	}
 	mem_free(grown);
 	return status;
+}
+
+enum status
+definition_parse_path(
+    struct index_field *field, struct arena *memory, struct error *err)
+{
+	struct slice name = field->identifier;
+	struct document_path dotted;
+	struct buffer text = {0};
+	struct error ignored;
+
+	if (document_path_parse(name, memory, &field->path, err) != STATUS_OK)
+		return err->code;
+	if (!field->path.is_legacy || !text_take(&name, "$"))
+		return STATUS_OK;
+	buffer_append_slice(&text, slice_of_string("$."));
+	buffer_append_slice(&text, name);
+	if (document_path_parse(
+		buffer_slice(&text), memory, &dotted, &ignored) == STATUS_OK)
+		field->path = dotted;
+	buffer_deinit(&text);
+	return STATUS_OK;
 }
 
 const struct index_field *

@@ -117,6 +117,13 @@ enum status definition_append(struct buffer *stored, const struct slice *words,
 enum status definition_decode(struct slice stored, struct arena *memory,
     struct index_definition *out, struct error *err) MUST_CHECK;
 
+/*
+ * Sets a field's path from its identifier. As in Redis, `$name` means `$.name`,
+ * and not the member `$name` that it means to the JSON commands.
+ */
+enum status definition_parse_path(struct index_field *field,
+    struct arena *memory, struct error *err) MUST_CHECK;
+
 /* Returns NULL if no field has this name. */
 const struct index_field *definition_find_field(
     const struct index_definition *definition, struct slice name);

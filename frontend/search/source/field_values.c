@@ -109,6 +109,13 @@ note_only_match(void *context, const struct document_match *match)
 	return ++only->count == 1;
 }
 
+/* Redis reads [[1, 2], [3, 4]] as two vectors. */
+static bool
+has_inner_array(struct slice value)
+{
+	return slice_starts_with(value, slice_of_string("[["));
+}
+
 const char *
 field_read_vector(struct source *source, const struct index_field *field,
     double *out, bool *found, struct error *err)
@@ -125,7 +132,7 @@ field_read_vector(struct source *source, const struct index_field *field,
 	}
 	if (!select_matches(source, field, note_only_match, &only))
 		return PATH_TOO_COSTLY;
-	if (only.count > 1)
+	if (only.count > 1 || has_inner_array(only.value))
 		return "several vectors in a field are not supported";
 	*found = only.count == 1;
 	return *found ? vector_from_json(&field->vector, only.value, out)
