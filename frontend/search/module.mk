@@ -4,8 +4,9 @@ $(call library,frontend/search,\
     aggregate/row_grouper.c aggregate/row_sorter.c aggregate/row_value.c \
     command/cursors.c command/ft_aggregate.c command/ft_search.c \
     command/ft_tagvals.c command/search_command.c match/hits.c match/match.c \
-    match/match_terms.c match/nearest_vectors.c match/ranking.c \
-    match/snapshot.c match/top_list.c query/parse_ranges.c \
+    match/nearest_vectors.c match/proximity.c match/ranking.c match/scoring.c \
+    match/snapshot.c match/term_counts.c match/term_lists.c match/top_list.c \
+    match/vector_ranges.c query/parse_ranges.c \
     query/parse_terms.c query/query.c query/query_budget.c \
     query/query_lexer.c query/query_parser.c reply/search_reply.c \
     segment/doc_set.c segment/entry_map.c segment/segment.c \
@@ -18,5 +19,5 @@ $(call library,frontend/search,\
     common/os common/lsm/table frontend/search/schema frontend/redis/protocol,\
     -lm -lstemmer -lutf8proc)
 $(call unit_tests,frontend/search,\
-    test_segment_pool test_snapshot test_vector_code,\
+    test_query_cost test_segment_pool test_snapshot test_vector_code,\
     tests/support/search)

@@ -192,6 +192,7 @@ pipeline_prepare(
     struct pipeline *pipeline, struct snapshot *snapshot, bool adds_scores)
 {
 	struct hits_options needed = {.count_max = QUERY_RESULTS_MAX + 1,
+	    .ignores_tags = true, /* filters keep the order of the writes */
 	    .needs_scores = row_bind(&pipeline->row, adds_scores)};
 
 	for (size_t i = pipeline->count; i-- > 0;) {

@@ -238,7 +238,7 @@ load(struct row *row, struct property *property)
 		return row_value_of_text(row_keep(
 		    row, snapshot_key(row->hits->snapshot, row->hit.ref)));
 	if (property->origin == PROPERTY_SCORE)
-		return row_value_of_number(row->hit.score);
+		return row_value_of_number(hits_score(row->hits, &row->hit));
 	if (property->origin == PROPERTY_DISTANCE &&
 	    hits_measure(row->hits, &row->hit, property->distance, &distance))
 		return row_value_of_number(distance);

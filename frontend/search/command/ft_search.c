@@ -80,9 +80,8 @@ static void
 parse_option(struct search *search, struct query *query, struct arguments *args)
 {
 	static const char *const unsupported[] = {"HIGHLIGHT", "SUMMARIZE",
-	    "SLOP", "INORDER", "PAYLOAD", "WITHPAYLOADS", "WITHSORTKEYS",
-	    "EXPLAINSCORE", "EXPANDER", "GEOFILTER", "NOSTOPWORDS", "FORMAT",
-	    NULL};
+	    "PAYLOAD", "WITHPAYLOADS", "WITHSORTKEYS", "EXPLAINSCORE",
+	    "EXPANDER", "GEOFILTER", "NOSTOPWORDS", "FORMAT", NULL};
 
 	if (arguments_accept(args, "LIMIT")) {
 		search->page = query_take_page(args);
@@ -258,7 +257,8 @@ write_result(struct search_command *command, const struct hit *hit)
 	resp_write_bulk(out, snapshot_key(&command->snapshot, hit->ref));
 	if (search->has_scores) {
 		begin_part(command, "score");
-		resp_write_double(out, protocol, hit->score);
+		resp_write_double(
+		    out, protocol, hits_score(&search->hits, hit));
 	}
 	if (search->has_content) {
 		begin_part(command, "extra_attributes");

@@ -1,8 +1,5 @@
 #include "frontend/search/match/hits.h"
 
-#include "frontend/search/match/match.h"
-
-/* A hit of an unordered query, before it is yielded. */
 struct pending_hit {
 	struct doc_ref ref;
 	float score;
@@ -14,14 +11,23 @@ hits_init(struct hits *hits, const struct query *query,
 {
 	struct hit_order order = options->order;
 
-	*hits = (struct hits){
-	    .query = query, .snapshot = snapshot, .options = *options};
+	*hits = (struct hits){.phase = HITS_MATCHING,
+	    .query = query,
+	    .snapshot = snapshot,
+	    .options = *options,
+	    .ranges.snapshot = snapshot};
 	if (order.field == NULL && order.distance == NULL)
 		order.distance = query->nearest;
-	hits->has_scores = query->root->has_words && options->count_max > 0 &&
+	if (options->count_max > 0 &&
 	    (options->needs_scores ||
-		(order.field == NULL && order.distance == NULL));
-	hits->phase = hits->has_scores ? HITS_COUNTING_WORDS : HITS_MATCHING;
+		(order.field == NULL && order.distance == NULL &&
+		    !options->is_unordered))) {
+		scoring_init(&hits->scoring, query, snapshot,
+		    options->needs_scores       ? SCORE_ALL
+			: options->ignores_tags ? SCORE_WORDS
+						: SCORE_VARYING);
+		hits->phase = HITS_COUNTING_WORDS;
+	}
 	ranking_init(&hits->ranking, snapshot, order, options->count_max);
 	hits->result = &hits->ranking.hits;
 	if (query->nearest == NULL)
@@ -34,36 +40,40 @@ hits_init(struct hits *hits, const struct query *query,
 void
 hits_deinit(struct hits *hits)
 {
+	scoring_deinit(&hits->scoring);
+	vector_ranges_clear(&hits->ranges);
 	nearest_vectors_deinit(&hits->nearest);
 	ranking_deinit(&hits->ranking);
-	buffer_deinit(&hits->unordered);
-}
-
-/* A descending order usually finds its first hits in the newest segment. */
-static bool
-take_part(struct hits *hits, struct match *out)
-{
-	uint32_t count = hits->snapshot->part_count;
-
-	if (hits->parts_done == count)
-		return false;
-	*out = (struct match){hits->query, hits->snapshot, hits->parts_done++};
-	if (hits->options.order.is_descending)
-		out->part = count - hits->parts_done;
-	return true;
+	buffer_deinit(&hits->pending);
 }
 
 static void
-keep_unordered(struct hits *hits, uint32_t part, const struct doc_set *found,
+add_pending(struct hits *hits, uint32_t part, const struct doc_set *found,
     const float *scores)
 {
-	struct pending_hit hit = {.ref.part = part};
+	uint16_t *docs = hits->snapshot->scratch->docs;
+	uint32_t count = doc_set_list(found, docs);
 
-	for (; doc_set_find(found, &hit.ref.doc); hit.ref.doc++) {
-		hit.score = scores != NULL ? scores[hit.ref.doc] : 0;
-		buffer_append(&hits->unordered, &hit, sizeof(hit));
+	for (uint32_t i = 0; i < count; i++) {
+		uint32_t doc =
+		    docs[hits->options.order.is_descending ? count - 1 - i : i];
+		struct pending_hit hit = {
+		    {part, doc}, scores != NULL ? scores[doc] : 0};
+
+		buffer_append(&hits->pending, &hit, sizeof(hit));
 	}
-	(void)budget_charge(hits->query->budget, buffer_size(&hits->unordered));
+	(void)budget_charge(hits->query->budget, buffer_size(&hits->pending));
+}
+
+static bool
+take_pending(struct hits *hits, struct pending_hit *out)
+{
+	if (buffer_size(&hits->pending) == 0)
+		return false;
+	memcpy(out, buffer_slice(&hits->pending).data, sizeof(*out));
+	buffer_consume(&hits->pending, sizeof(*out));
+	budget_refund(hits->query->budget, sizeof(*out));
+	return true;
 }
 
 static bool
@@ -71,35 +81,69 @@ take_unordered(struct hits *hits, struct hit *out)
 {
 	struct pending_hit hit;
 
-	if (buffer_size(&hits->unordered) == 0)
+	if (!hits->options.is_unordered || !take_pending(hits, &hit))
 		return false;
-	memcpy(&hit, buffer_slice(&hits->unordered).data, sizeof(hit));
-	buffer_consume(&hits->unordered, sizeof(hit));
-	budget_refund(hits->query->budget, sizeof(hit));
-	*out = (struct hit){.rank = hit_rank_of_score(hit.score),
-	    .sequence = snapshot_sequence(hits->snapshot, hit.ref),
-	    .score = hit.score,
-	    .ref = hit.ref};
+	*out =
+	    (struct hit){.sequence = snapshot_sequence(hits->snapshot, hit.ref),
+		.score = hit.score,
+		.ref = hit.ref};
+	return true;
+}
+
+/* Ranks hits until one has read the store. Returns false if none is pending. */
+static bool
+rank_pending(struct hits *hits)
+{
+	struct pending_hit hit;
+
+	if (buffer_size(&hits->pending) == 0)
+		return false;
+	while (!hits->snapshot->is_open &&
+	    budget_spend(hits->query->budget, 1) && take_pending(hits, &hit))
+		ranking_offer(&hits->ranking, hit.ref, hit.score);
 	return true;
 }
 
 static void
-match_part(struct hits *hits, const struct match *match)
+take_matches(struct hits *hits, uint32_t part, const struct doc_set *found,
+    const float *scores)
 {
-	const float *scores =
-	    hits->has_scores ? hits->snapshot->scratch->scores : NULL;
-	struct doc_set *found =
-	    hits->has_scores ? match_score(match) : match_find(match);
 	uint32_t count = doc_set_count(found);
 
 	hits->total += count;
 	if (hits->query->nearest != NULL)
-		nearest_vectors_scan(
-		    &hits->nearest, match->part, found, scores);
-	else if (hits->options.is_unordered)
-		keep_unordered(hits, match->part, found, scores);
-	else if (count > 0 && hits->options.count_max > 0)
-		ranking_offer_all(&hits->ranking, match->part, found, scores);
+		nearest_vectors_scan(&hits->nearest, part, found, scores);
+	else if (count == 0 || hits->options.count_max == 0)
+		return;
+	else if (hits->options.is_unordered ||
+	    ranking_may_read_store(&hits->ranking))
+		add_pending(hits, part, found, scores);
+	else
+		ranking_offer_all(&hits->ranking, part, found, scores);
+}
+
+/* A descending order usually finds its first hits in the newest segment. */
+static void
+match_next_part(struct hits *hits)
+{
+	struct snapshot *snapshot = hits->snapshot;
+	uint32_t part = hits->options.order.is_descending
+	    ? snapshot->part_count - 1 - hits->parts_done
+	    : hits->parts_done;
+	struct match match = {hits->query, snapshot, part,
+	    scoring_kept(&hits->scoring, part), &hits->ranges};
+	struct doc_set *found =
+	    match_find(&match, hits->query->root, snapshot->parts[part].live);
+	const float *scores = NULL;
+
+	if (hits->ranges.candidate_count == 0)
+		scores = scoring_score(&hits->scoring, &match, found);
+	if (hits->ranges.candidate_count == 0) {
+		scoring_leave(&hits->scoring, part);
+		vector_ranges_clear(&hits->ranges);
+		take_matches(hits, part, found, scores);
+		hits->parts_done++;
+	}
 	doc_set_release(found);
 }
 
@@ -111,38 +155,52 @@ finish_matching(struct hits *hits)
 	if (hits->query->nearest != NULL)
 		hits->total = nearest->count;
 	for (size_t i = 0; hits->result != nearest && i < nearest->count; i++) {
-		const struct hit *hit = top_list_at(nearest, i);
+		const struct hit *found = top_list_at(nearest, i);
+		struct pending_hit hit = {found->ref, found->score};
 
-		ranking_offer(&hits->ranking, hit->ref, hit->score);
+		buffer_append(&hits->pending, &hit, sizeof(hit));
 	}
-	top_list_sort(hits->result);
-	hits->phase = HITS_YIELDING;
+	(void)budget_charge(hits->query->budget, buffer_size(&hits->pending));
+	hits->phase = HITS_REORDERING;
+}
+
+static void
+count_next_part(struct hits *hits)
+{
+	if (hits->parts_done < hits->snapshot->part_count) {
+		scoring_count(&hits->scoring, hits->parts_done++);
+		return;
+	}
+	hits->base_score = scoring_base(&hits->scoring);
+	hits->parts_done = 0;
+	hits->phase = HITS_MATCHING;
 }
 
 bool
 hits_step(struct hits *hits, struct hit *out)
 {
-	struct match match;
+	bool has_all_parts = hits->parts_done == hits->snapshot->part_count;
 
 	switch (hits->phase) {
 	case HITS_COUNTING_WORDS:
-		if (take_part(hits, &match)) {
-			match_count_words(&match);
-		} else {
-			hits->parts_done = 0;
-			hits->phase = HITS_MATCHING;
-		}
+		count_next_part(hits);
 		break;
 	case HITS_MATCHING:
 		if (take_unordered(hits, out))
 			return true;
-		if (nearest_vectors_refine(&hits->nearest,
-			hits->parts_done == hits->snapshot->part_count))
+		if (rank_pending(hits) || vector_ranges_read(&hits->ranges) ||
+		    nearest_vectors_refine(&hits->nearest, has_all_parts))
 			break;
-		if (take_part(hits, &match))
-			match_part(hits, &match);
-		else
+		if (has_all_parts)
 			finish_matching(hits);
+		else
+			match_next_part(hits);
+		break;
+	case HITS_REORDERING:
+		if (rank_pending(hits))
+			break;
+		top_list_sort(hits->result);
+		hits->phase = HITS_YIELDING;
 		break;
 	case HITS_YIELDING:
 		if (hits->yielded < hits->result->count &&

@@ -7,12 +7,14 @@
 #define FRONTEND_SEARCH_MATCH_HITS_H
 
 #include "frontend/search/match/nearest_vectors.h"
+#include "frontend/search/match/scoring.h"
 
 struct hits_options {
 	struct hit_order
 	    order; /* zeroed: by score, or by the distance of KNN */
 	size_t count_max;
 	bool needs_scores; /* even if the order does not */
+	bool ignores_tags; /* in an order by score, unless `needs_scores` */
 	/* Yields all hits in any order, and keeps only those of one segment. */
 	bool is_unordered;
 };
@@ -20,6 +22,7 @@ struct hits_options {
 enum hits_phase {
 	HITS_COUNTING_WORDS,
 	HITS_MATCHING,
+	HITS_REORDERING, /* the nearest vectors, by another order */
 	HITS_YIELDING,
 	HITS_ENDED,
 };
@@ -32,13 +35,15 @@ struct hits {
 	const struct query *query;
 	struct snapshot *snapshot;
 	struct hits_options options;
-	bool has_scores;
 	uint32_t parts_done;
+	struct scoring scoring;
+	double base_score;
+	struct vector_ranges ranges;
 	struct nearest_vectors nearest;
 	struct ranking ranking;
 	struct top_list *result;
 	size_t yielded;
-	struct buffer unordered;
+	struct buffer pending; /* one segment's hits, to be yielded or ranked */
 };
 
 void hits_init(struct hits *hits, const struct query *query,
@@ -49,6 +54,13 @@ void hits_deinit(struct hits *hits);
 
 /* Takes one step. Returns true if that has yielded a hit. */
 bool hits_step(struct hits *hits, struct hit *out);
+
+/* Returns the score that a reply shows. The query must have `needs_scores`. */
+static inline double
+hits_score(const struct hits *hits, const struct hit *hit)
+{
+	return hits->base_score + hit->score;
+}
 
 /* As snapshot_measure(), but does not read a distance that the hit has. */
 bool hits_measure(struct hits *hits, const struct hit *hit,

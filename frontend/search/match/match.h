@@ -1,27 +1,29 @@
-/*
- * match - evaluates a query on one segment of a snapshot.
- *
- * Scores count only the snapshot's documents, so they do not depend on how a
- * node has divided those into segments.
- */
+/* match - finds the documents of one segment that satisfy a condition. */
 #ifndef FRONTEND_SEARCH_MATCH_MATCH_H
 #define FRONTEND_SEARCH_MATCH_MATCH_H
 
-#include "frontend/search/match/snapshot.h"
+#include "frontend/search/match/term_counts.h"
+#include "frontend/search/match/vector_ranges.h"
 
 struct match {
 	const struct query *query;
 	struct snapshot *snapshot;
 	uint32_t part;
+	const struct kept_counts *kept; /* NULL unless the query has scores */
+	struct vector_ranges *ranges;
 };
 
-/* Adds to the `frequency` of each word. Scores need that of all segments. */
-void match_count_words(const struct match *match);
+static inline struct segment *
+match_segment(const struct match *match)
+{
+	return match->snapshot->parts[match->part].segment;
+}
 
-/* Returns the matching documents, for the caller to release. */
-struct doc_set *match_find(const struct match *match);
-
-/* The same, and sets their scores in the snapshot's scratch memory. */
-struct doc_set *match_score(const struct match *match);
+/*
+ * Returns the documents of `within` that match, for the caller to release.
+ * This never reads the store: the result is void while `ranges` has candidates.
+ */
+struct doc_set *match_find(const struct match *match,
+    const struct query_node *node, const struct doc_set *within);
 
 #endif

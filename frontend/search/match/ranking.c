@@ -8,6 +8,8 @@
 #define RANK_MISSING UINT64_MAX
 /* Fewer documents are read from their column sooner than a range is scanned. */
 #define NARROWED_DOCUMENTS_MIN 256U
+/* The same for the least sequences of blocks. */
+#define SKIPPING_DOCUMENTS_MIN 32U
 #define TEXT_OVERHEAD_BYTES 24U
 
 static int
@@ -22,9 +24,12 @@ compare_hits(const void *a, const void *b, void *context)
 		return x->rank < y->rank ? -1 : 1;
 	order = slice_compare(
 	    slice_of(x->text, x->text_size), slice_of(y->text, y->text_size));
-	if (order != 0)
-		return (order < 0) != ranking->order.is_descending ? -1 : 1;
-	return (x->sequence > y->sequence) - (x->sequence < y->sequence);
+	if (order == 0 && x->sequence == y->sequence)
+		return 0;
+	return (order != 0 ? order < 0 : x->sequence < y->sequence) !=
+		ranking->order.is_descending
+	    ? -1
+	    : 1;
 }
 
 void
@@ -155,79 +160,118 @@ ranking_offer(struct ranking *ranking, struct doc_ref ref, float score)
 	}
 }
 
-/* Leaves out the documents whose numbers all come after the last hit's. */
-static uint32_t
-list_contenders(struct ranking *ranking, uint32_t part,
-    const struct doc_set *docs, uint16_t *out)
+/* Returns the documents whose numbers do not all come after the last hit's. */
+static struct doc_set *
+find_contenders(struct ranking *ranking, uint32_t part,
+    const struct doc_set *docs, const struct hit *last)
 {
-	const struct hit *last = top_list_last(&ranking->hits);
-	const struct index_field *field = ranking->order.field;
 	struct snapshot *snapshot = ranking->snapshot;
-	uint32_t count = doc_set_list(docs, out);
-	struct doc_set *narrowed;
+	struct doc_set *narrowed = doc_set_create_like(docs);
 
-	if (count < NARROWED_DOCUMENTS_MIN || last == NULL ||
-	    last->rank == RANK_MISSING || field == NULL ||
-	    field->type != FIELD_NUMERIC || (field->flags & FIELD_NOINDEX) != 0)
-		return count;
-	narrowed = doc_set_create_like(docs);
 	(void)segment_match_numbers(snapshot->parts[part].segment,
-	    field->number,
+	    ranking->order.field->number,
 	    ranking->order.is_descending
 		? (struct order_range){~last->rank, UINT64_MAX}
 		: (struct order_range){0, last->rank},
 	    docs, narrowed, &snapshot->budget->error);
-	count = doc_set_list(narrowed, out);
-	doc_set_release(narrowed);
-	return count;
+	return narrowed;
 }
 
-/* Leaves out each group of 64 documents whose scores are all below `least`. */
-static uint32_t
-list_high_scores(
-    const struct doc_set *docs, const float *scores, float least, uint16_t *out)
+/*
+ * The first documents set a bound, which usually excludes most others: times
+ * and IDs grow with the documents' numbers.
+ */
+static void
+offer_by_number(struct ranking *ranking, uint32_t part,
+    const struct doc_set *docs, const float *scores)
 {
-	struct doc_set *kept = doc_set_create_like(docs);
-	uint32_t count;
+	uint16_t *list = ranking->snapshot->scratch->docs;
+	uint32_t count = doc_set_list(docs, list);
+	bool can_narrow = (ranking->order.field->flags & FIELD_NOINDEX) == 0;
+	struct doc_set *contenders = NULL;
 
-	for (size_t i = 0; i < docs->word_count; i++) {
-		unsigned low_count = 0;
+	for (uint32_t i = 0; i < count; i++) {
+		uint32_t doc =
+		    list[ranking->order.is_descending ? count - 1 - i : i];
+		const struct hit *last = top_list_last(&ranking->hits);
 
-		if (docs->words[i] == 0)
-			continue;
-		for (size_t j = 0; j < 64; j++)
-			low_count += scores[64 * i + j] < least;
-		if (low_count < 64)
-			kept->words[i] = docs->words[i];
+		if (contenders == NULL && can_narrow && last != NULL &&
+		    last->rank != RANK_MISSING &&
+		    (i == 0 || i >= NARROWED_DOCUMENTS_MIN) &&
+		    count - i >= NARROWED_DOCUMENTS_MIN)
+			contenders = find_contenders(ranking, part, docs, last);
+		if (contenders == NULL || doc_set_has(contenders, doc))
+			ranking_offer(ranking, (struct doc_ref){part, doc},
+			    scores != NULL ? scores[doc] : 0);
 	}
-	count = doc_set_list(kept, out);
-	doc_set_release(kept);
-	return count;
+	doc_set_release(contenders);
+	(void)budget_spend(ranking->snapshot->budget, count);
+}
+
+/*
+ * Returns false if no document of a block can precede the last hit. A block may
+ * have scores of documents that do not match, which are 0.
+ */
+static bool
+can_contend(const struct hit *last, const float *scores, uint64_t sequence_min)
+{
+	unsigned higher = 0;
+	unsigned equal = scores == NULL;
+
+	for (size_t i = 0; scores != NULL && i < SEQUENCE_BLOCK_DOCUMENTS;
+	     i++) {
+		higher += scores[i] > last->score;
+		equal += scores[i] == last->score;
+	}
+	return higher > 0 || (equal > 0 && sequence_min < last->sequence);
+}
+
+static void
+offer_block(struct ranking *ranking, struct doc_ref first, uint64_t members,
+    const float *scores)
+{
+	for (; members != 0; members &= members - 1) {
+		const struct hit *last = top_list_last(&ranking->hits);
+		unsigned i = (unsigned)__builtin_ctzll(members);
+		float score = scores != NULL ? scores[i] : 0;
+
+		if (last == NULL || score >= last->score)
+			ranking_offer(ranking,
+			    (struct doc_ref){first.part, first.doc + i}, score);
+	}
+}
+
+static void
+offer_by_score(struct ranking *ranking, uint32_t part,
+    const struct doc_set *docs, const float *scores)
+{
+	struct snapshot *snapshot = ranking->snapshot;
+	uint64_t least[SEGMENT_DOCUMENTS_MAX / SEQUENCE_BLOCK_DOCUMENTS];
+	uint32_t known = 0;
+
+	if (doc_set_count(docs) >= SKIPPING_DOCUMENTS_MIN)
+		known =
+		    column_read_least_sequences(snapshot->parts[part].segment,
+			least, &snapshot->budget->error);
+	for (uint32_t i = 0; i < docs->word_count; i++) {
+		const struct hit *last = top_list_last(&ranking->hits);
+		struct doc_ref first = {part, i * SEQUENCE_BLOCK_DOCUMENTS};
+		const float *own = scores != NULL ? scores + first.doc : NULL;
+
+		if (docs->words[i] != 0 &&
+		    (last == NULL ||
+			can_contend(last, own, i < known ? least[i] : 0)) &&
+		    budget_spend(snapshot->budget, SEQUENCE_BLOCK_DOCUMENTS))
+			offer_block(ranking, first, docs->words[i], own);
+	}
 }
 
 void
 ranking_offer_all(struct ranking *ranking, uint32_t part,
     const struct doc_set *docs, const float *scores)
 {
-	uint16_t *list = ranking->snapshot->scratch->docs;
-	const struct hit *last = top_list_last(&ranking->hits);
-	uint32_t count = last != NULL && scores != NULL && is_by_score(ranking)
-	    ? list_high_scores(docs, scores, last->score, list)
-	    : list_contenders(ranking, part, docs, list);
-	/* Times and IDs grow with the documents' numbers. */
-	bool is_reversed = ranking->order.is_descending;
-	float score_min = 0;
-
-	for (uint32_t i = 0; i < count; i++) {
-		uint32_t doc = list[is_reversed ? count - 1 - i : i];
-		float score = scores != NULL ? scores[doc] : 0;
-
-		if (score < score_min)
-			continue;
-		ranking_offer(ranking, (struct doc_ref){part, doc}, score);
-		last = top_list_last(&ranking->hits);
-		if (last != NULL && is_by_score(ranking))
-			score_min = last->score;
-	}
-	(void)budget_spend(ranking->snapshot->budget, count);
+	if (is_by_score(ranking))
+		offer_by_score(ranking, part, docs, scores);
+	else
+		offer_by_number(ranking, part, docs, scores);
 }

@@ -1,8 +1,9 @@
 /*
  * ranking - the first hits of a query, by score, by a field or by a distance.
  *
- * Documents that lack the value come last in both directions. Ties go by
- * sequence, so every node has the same order.
+ * Documents that lack the value come last in both directions. Ties go to the
+ * earlier write, or to the later one in a descending order. So every node has
+ * the same order.
  */
 #ifndef FRONTEND_SEARCH_MATCH_RANKING_H
 #define FRONTEND_SEARCH_MATCH_RANKING_H
@@ -43,7 +44,18 @@ void ranking_deinit(struct ranking *ranking);
 
 void ranking_offer(struct ranking *ranking, struct doc_ref ref, float score);
 
-/* Offers documents of one segment. `scores` is by their number, or NULL. */
+/* Distances and long texts are not in the index. */
+static inline bool
+ranking_may_read_store(const struct ranking *ranking)
+{
+	return ranking->order.distance != NULL ||
+	    ranking->column.kind == SEGMENT_TEXT_COLUMN;
+}
+
+/*
+ * Offers documents of one segment, for an order by score or by a number.
+ * `scores` is by the documents' numbers, or NULL.
+ */
 void ranking_offer_all(struct ranking *ranking, uint32_t part,
     const struct doc_set *docs, const float *scores);
 

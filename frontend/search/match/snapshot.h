@@ -15,9 +15,11 @@
 #include "frontend/search/source/source.h"
 #include "frontend/search/source/field_values.h"
 
-/* For one step of any query. The counts are zeroes between steps. */
+/* For one step of any query. The first two are zeroes between steps. */
 struct match_scratch {
 	float counts[SEGMENT_DOCUMENTS_MAX];
+	uint64_t listed[SEGMENT_DOCUMENTS_MAX / 64];
+	float typed_counts[SEGMENT_DOCUMENTS_MAX];
 	float scores[SEGMENT_DOCUMENTS_MAX];
 	uint16_t lengths[SEGMENT_DOCUMENTS_MAX];
 	uint16_t docs[SEGMENT_DOCUMENTS_MAX + 1];

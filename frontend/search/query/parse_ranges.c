@@ -118,6 +118,7 @@ parse_vector_range(struct lexer *lexer, const struct index_field *field)
 	if (radius < 0 && field->vector.metric != VECTOR_IP)
 		lexer_fail(lexer, "Negative radius");
 	node->vector = parse_vector(lexer, field, radius);
+	node->vector->number = lexer->query->range_count++;
 	lexer_expect(lexer, "]");
 	return node;
 }
@@ -223,11 +224,38 @@ parse_nearest(struct lexer *lexer)
 	}
 }
 
+/* With -1, the command's SLOP holds. */
+static void
+take_slop(struct lexer *lexer, struct nearness *out)
+{
+	double slop = lexer_take_number(lexer);
+
+	if (slop < -1 || slop > INT32_MAX || slop != floor(slop)) {
+		lexer_fail(lexer, "Invalid $slop");
+		return;
+	}
+	out->has_slop = slop >= 0;
+	out->slop = out->has_slop ? (uint32_t)slop : 0;
+}
+
+static bool
+take_boolean(struct lexer *lexer)
+{
+	static const char *const words[] = {"false", "true", "0", "1", NULL};
+	int position = arguments_find_word(lexer_take_value(lexer), words);
+
+	if (position < 0)
+		lexer_fail(lexer, "Invalid $inorder");
+	return position % 2 == 1;
+}
+
 static void
 parse_attribute(
     struct lexer *lexer, struct query_node *node, struct query_vector *vector)
 {
 	struct slice name = lexer_take_name(lexer);
+	struct nearness unused;
+	struct nearness *nearness = node != NULL ? &node->nearness : &unused;
 
 	lexer_expect(lexer, ":");
 	if (slice_is_word(name, "weight")) {
@@ -237,6 +265,10 @@ parse_attribute(
 			lexer_fail(lexer, "Invalid $weight");
 		if (node != NULL)
 			node->weight *= weight;
+	} else if (slice_is_word(name, "slop")) {
+		take_slop(lexer, nearness);
+	} else if (slice_is_word(name, "inorder")) {
+		nearness->is_ordered = take_boolean(lexer);
 	} else if (vector != NULL && slice_is_word(name, "yield_distance_as")) {
 		name_distance(lexer->query, vector, lexer_take_value(lexer));
 	} else {

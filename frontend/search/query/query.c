@@ -3,7 +3,8 @@
 bool
 query_take_option(struct query *query, struct arguments *args)
 {
-	static const char *const scorers[] = {"BM25STD", "BM25", "TFIDF", NULL};
+	static const char *const scorers[] = {"BM25STD", "BM25", "TFIDF",
+	    "TFIDF.DOCNORM", "DISMAX", "DOCSCORE", NULL};
 	/* Counts are always exact. */
 	static const char *const ignored[] = {
 	    "WITHCOUNT", "WITHOUTCOUNT", NULL};
@@ -28,6 +29,13 @@ query_take_option(struct query *query, struct arguments *args)
 		    arguments_take_choice(args, "LANGUAGE", language_names);
 	} else if (arguments_accept(args, "SCORER")) {
 		query->scorer = arguments_take_choice(args, "SCORER", scorers);
+	} else if (arguments_accept(args, "SLOP")) {
+		query->nearness.has_slop = !arguments_accept(args, "-1");
+		if (query->nearness.has_slop)
+			query->nearness.slop = (uint32_t)arguments_take_count(
+			    args, "SLOP", 0, INT32_MAX);
+	} else if (arguments_accept(args, "INORDER")) {
+		query->nearness.is_ordered = true;
 	} else if (arguments_accept(args, "VERBATIM")) {
 		query->is_verbatim = true;
 	} else {
@@ -56,12 +64,13 @@ query_node_create(
 	node->kind = kind;
 	node->weight = 1;
 	node->children = children;
-	node->has_words = kind == NODE_WORD || kind == NODE_PHRASE;
-	node->reads_store = kind == NODE_VECTOR_RANGE;
-	for (; children != NULL; children = children->next) {
-		node->has_words |= children->has_words && kind != NODE_NOT;
-		node->reads_store |= children->reads_store;
-	}
+	if (kind == NODE_NUMBERS || kind == NODE_CIRCLE)
+		node->cost = COST_OF_RANGES;
+	if (kind == NODE_VECTOR_RANGE)
+		node->cost = COST_OF_STORE;
+	for (; children != NULL; children = children->next)
+		if (children->cost > node->cost)
+			node->cost = children->cost;
 	return node;
 }
 

@@ -43,6 +43,7 @@ struct query_vector {
 	double *exact;
 	float *prepared;
 	double radius; /* infinite for KNN */
+	uint32_t number; /* among the query's ranges */
 	struct slice name; /* of the distance; empty: it is not returned */
 	struct query_vector *next; /* that has a name */
 };
@@ -63,17 +64,32 @@ enum node_kind {
 	NODE_VECTOR_RANGE,
 };
 
+/* An intersection evaluates its operands in this order. */
+enum node_cost {
+	COST_OF_TERMS,
+	COST_OF_RANGES, /* small for few documents, and large for many */
+	COST_OF_STORE,
+};
+
+/* Where the words of an intersection may lie. Zeroed: anywhere. */
+struct nearness {
+	bool is_ordered;
+	bool has_slop;
+	uint32_t slop; /* the other words between them */
+};
+
 struct query_node {
 	enum node_kind kind;
-	bool has_words; /* in it or below, which add to the score */
-	bool reads_store; /* it or a node below */
+	enum node_cost cost; /* the greatest in it or below */
 	double weight;
+	struct nearness nearness;
 	struct query_node *children;
 	struct query_node *next; /* sibling */
 	const struct index_field *field;
 	const struct field_mask *mask; /* NULL: all TEXT fields */
-	uint64_t
-	    frequency; /* of a word or phrase: the documents that have it */
+	/* Set by ../match/scoring.c: */
+	bool is_scored; /* it or a node below */
+	uint32_t first_term;
 	union {
 		struct query_term *terms;
 		struct order_range range;
@@ -90,6 +106,9 @@ enum scorer {
 	SCORER_BM25STD,
 	SCORER_BM25,
 	SCORER_TFIDF,
+	SCORER_TFIDF_DOCNORM,
+	SCORER_DISMAX,
+	SCORER_DOCSCORE,
 };
 
 struct query {
@@ -103,6 +122,7 @@ struct query {
 	unsigned language;
 	bool is_verbatim;
 	enum scorer scorer;
+	struct nearness nearness;
 	struct arguments parameters;
 	struct field_mask *in_fields;
 	struct query_node *filters; /* FILTER and INKEYS, as siblings */
@@ -111,6 +131,7 @@ struct query {
 	struct query_vector *nearest; /* NULL without KNN */
 	uint64_t nearest_count;
 	struct query_vector *distances;
+	uint32_t range_count;
 };
 
 /* Consumes one shared option. Returns false if the next argument is none. */

@@ -3,7 +3,6 @@
 #include "common/base/arithmetic.h"
 #include "common/base/array.h"
 #include "common/base/check.h"
-#include "common/base/text.h"
 #include "common/codec/checksum.h"
 
 #define SLOTS_MIN 16U
@@ -12,8 +11,10 @@
 #define CHUNK_BYTES_MIN 256U
 #define CHUNK_BYTES_MAX 16384U
 #define MALLOC_OVERHEAD_BYTES 16U
-/* For `entries`, and for sorting and indexing when the file is written. */
-#define ENTRY_OVERHEAD_BYTES 32U
+/* For the arrays, and for sorting and indexing when the file is written. */
+#define ENTRY_OVERHEAD_BYTES 36U
+#define HEAD_SUFFIX_BYTES 3U
+#define HEAD_GROUP 32U
 
 /* Unlike an arena's, these start small, since most indexes may be tiny. */
 struct map_chunk {
@@ -40,6 +41,7 @@ entry_map_deinit(struct entry_map *map)
 		if (!is_inline(map->entries[i]))
 			mem_free(map->entries[i]->data);
 	mem_free(map->entries);
+	mem_free(map->heads);
 	mem_free(map->slots);
 	while (map->chunk != NULL) {
 		struct map_chunk *older = map->chunk->older;
@@ -58,12 +60,63 @@ hash_name(const struct entry_name *name)
 }
 
 static bool
-has_name(const struct map_entry *entry, const struct entry_name *name)
+has_kind_and_field(const struct map_entry *entry, const struct entry_name *name)
 {
 	return entry->name[0] == name->kind &&
-	    u16_load(entry->name + 1) == name->field &&
-	    slice_equal(text_behind(map_entry_name(entry), ENTRY_HEAD_BYTES),
-		name->suffix);
+	    u16_load(entry->name + 1) == name->field;
+}
+
+static bool
+has_name(const struct map_entry *entry, const struct entry_name *name)
+{
+	return has_kind_and_field(entry, name) &&
+	    slice_equal(map_entry_suffix(entry), name->suffix);
+}
+
+/* The lowest byte mixes the kind and the field. The others begin the suffix. */
+static uint32_t
+head_of(const struct entry_name *name)
+{
+	uint32_t head = (name->kind + 32 * name->field) % 251;
+
+	for (size_t i = 0; i < u64_min(name->suffix.size, HEAD_SUFFIX_BYTES);
+	     i++)
+		head |= (uint32_t)name->suffix.data[i] << (8 * i + 8);
+	return head;
+}
+
+/* The compiler vectorizes this loop. */
+static bool
+has_head(const uint32_t heads[HEAD_GROUP], uint32_t mask, uint32_t head)
+{
+	uint32_t count = 0;
+
+	for (size_t i = 0; i < HEAD_GROUP; i++)
+		count += (heads[i] & mask) == head;
+	return count > 0;
+}
+
+const struct map_entry *
+entry_map_find_prefixed(const struct entry_map *map,
+    const struct entry_name *prefix, size_t *position)
+{
+	const uint32_t head = head_of(prefix);
+	const uint32_t mask = UINT32_MAX >>
+	    8 * u64_excess(HEAD_SUFFIX_BYTES, prefix->suffix.size);
+
+	for (size_t i = *position; i < map->count; i++) {
+		if (i % HEAD_GROUP == 0 && i + HEAD_GROUP <= map->count &&
+		    !has_head(map->heads + i, mask, head)) {
+			i += HEAD_GROUP - 1;
+		} else if ((map->heads[i] & mask) == head &&
+		    has_kind_and_field(map->entries[i], prefix) &&
+		    slice_starts_with(
+			map_entry_suffix(map->entries[i]), prefix->suffix)) {
+			*position = i + 1;
+			return map->entries[i];
+		}
+	}
+	return NULL;
 }
 
 static struct map_slot *
@@ -178,6 +231,8 @@ add_entry(struct entry_map *map, const struct entry_name *name, size_t size)
 	entry->size = 0;
 	entry->capacity = (uint32_t)(bytes - head);
 	map->entries = array_grow(map->entries, map->count, sizeof(void *));
+	map->heads = array_grow(map->heads, map->count, sizeof(*map->heads));
+	map->heads[map->count] = head_of(name);
 	map->entries[map->count++] = entry;
 	map->bytes += ENTRY_OVERHEAD_BYTES;
 }

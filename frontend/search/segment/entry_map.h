@@ -21,6 +21,7 @@ struct map_entry {
 /* A zeroed map is empty. */
 struct entry_map {
 	struct map_entry **entries; /* in the order of their creation */
+	uint32_t *heads; /* of their names, for entry_map_find_prefixed() */
 	size_t count;
 	size_t bytes; /* of memory */
 	size_t list_bytes_max;
@@ -34,6 +35,13 @@ void entry_map_deinit(struct entry_map *map);
 /* Returns NULL if there is no such entry. */
 struct map_entry *
 entry_map_find(const struct entry_map *map, const struct entry_name *name);
+
+/*
+ * Returns the next entry from *position on whose name begins with the prefix,
+ * and moves the position behind it. Returns NULL at the end.
+ */
+const struct map_entry *entry_map_find_prefixed(const struct entry_map *map,
+    const struct entry_name *prefix, size_t *position);
 
 #define ENTRY_PREFETCH_MAX 32U
 
@@ -52,6 +60,13 @@ static inline struct slice
 map_entry_name(const struct map_entry *entry)
 {
 	return slice_of(entry->name, entry->name_size);
+}
+
+static inline struct slice
+map_entry_suffix(const struct map_entry *entry)
+{
+	return slice_of(entry->name + ENTRY_HEAD_BYTES,
+	    entry->name_size - ENTRY_HEAD_BYTES);
 }
 
 static inline struct slice

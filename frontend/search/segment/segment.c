@@ -133,6 +133,7 @@ struct file_read {
 	bool is_in_place;
 	segment_visitor *visit;
 	void *context;
+	const struct segment_selection *selection;
 };
 
 static void
@@ -287,6 +288,57 @@ segment_scan_in_place(struct segment *segment, const struct entry_name *first,
 	if (err->code == STATUS_OK)
 		read_file(&read, scan_file);
 	iterator_close(read.iterator);
+}
+
+static enum status
+select_from_file(void *context, struct error *err)
+{
+	struct file_read *read = context;
+	const struct segment_selection *selection = read->selection;
+	struct iterator *it = table_iterator_create(read->segment->reader);
+	const struct entry *entry = &it->entry;
+	struct slice prefix =
+	    entry_name_encode(&selection->prefix, read->segment->pool->name);
+	enum status status;
+
+	read->iterator = it;
+	table_iterator_defer_values(it);
+	for (status = iterator_seek(it, prefix, err);
+	     status == STATUS_OK && read->err->code == STATUS_OK && it->valid &&
+	     slice_starts_with(entry->key, prefix);
+	     status = iterator_next(it, err)) {
+		if (!selection->accepts(selection->context,
+			text_behind(entry->key, ENTRY_HEAD_BYTES)))
+			continue;
+		if (entry->unverified_in != NULL &&
+		    table_reader_verify_value(
+			entry->unverified_in, entry->value, err) != STATUS_OK)
+			return err->code;
+		selection->visit(selection->context, entry->value);
+	}
+	return status;
+}
+
+void
+segment_select(struct segment *segment,
+    const struct segment_selection *selection, struct error *err)
+{
+	struct file_read read = {
+	    .segment = segment, .err = err, .selection = selection};
+	const struct map_entry *entry;
+	size_t position = 0;
+
+	if (segment->file_bytes > 0 && err->code == STATUS_OK) {
+		read_file(&read, select_from_file);
+		iterator_close(read.iterator);
+	}
+	while (err->code == STATUS_OK &&
+	    (entry = entry_map_find_prefixed(
+		 &segment->entries, &selection->prefix, &position)) != NULL)
+		if (selection->accepts(
+			selection->context, map_entry_suffix(entry)))
+			selection->visit(
+			    selection->context, map_entry_list(entry));
 }
 
 uint8_t *

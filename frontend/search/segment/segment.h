@@ -119,6 +119,18 @@ void
 segment_scan_in_place(struct segment *segment, const struct entry_name *first,
     segment_visitor *visit, void *context, struct error *err);
 
+/* Entries whose suffix has a given start, and passes a test. */
+struct segment_selection {
+	struct entry_name prefix;
+	bool (*accepts)(void *context, struct slice suffix);
+	void (*visit)(void *context, struct slice list);
+	void *context;
+};
+
+/* Visits their lists in any order. Other long lists are not read. */
+void segment_select(struct segment *segment,
+    const struct segment_selection *selection, struct error *err);
+
 /* Adds an item of zeroes to a list in memory, and returns the item. */
 uint8_t *segment_append(
     struct segment *segment, const struct entry_name *name, size_t size);

@@ -13,6 +13,11 @@
 
 /* Holds a UUID or a timestamp. Longer values are compared from the store. */
 #define SORT_PREFIX_BYTES 48U
+/* So many words seem to lie between two values of an array, as in Redis. */
+#define ARRAY_GAP_WORDS 100U
+/* Later gaps are of one word, so that every position fits in 24 bits. */
+#define GAPS_POSITION_MAX \
+	((1U << 24) - 2 * DOCUMENT_VALUES_MAX - ARRAY_GAP_WORDS)
 
 struct addition {
 	struct segment *segment;
@@ -22,10 +27,12 @@ struct addition {
 	size_t value_count;
 	size_t term_bytes;
 	struct buffer term;
+	uint32_t position; /* continues from field to field, as in Redis */
 	/* Of the current field: */
 	const struct index_field *field;
 	bool has_value;
-	uint32_t position;
+	bool has_words;
+	uint32_t gap; /* before the next word */
 };
 
 static const char *
@@ -80,6 +87,9 @@ add_word(struct addition *add, struct slice word)
 	entry =
 	    entry_map_extend(&add->segment->entries, &name, OCCURRENCE_BYTES);
 	item = entry->data + entry->size - OCCURRENCE_BYTES;
+	add->position += add->gap;
+	add->gap = 0;
+	add->has_words = true;
 	u32_store(item + 1, add->position++ << 8);
 	u16_store(item, (uint16_t)add->record.doc);
 	add->record.word_count++;
@@ -117,15 +127,15 @@ add_some_words(struct addition *add, struct slice *text)
 static const char *
 add_text(struct addition *add, struct slice text)
 {
-	uint32_t first_position = add->position;
 	const char *problem = NULL;
 
+	add->gap = add->position < GAPS_POSITION_MAX ? ARRAY_GAP_WORDS : 1;
+	if (!add->has_words)
+		add->gap = 0;
 	if (text.size == 0 && (add->field->flags & FIELD_INDEXEMPTY) != 0)
 		return add_word(add, text);
 	while (problem == NULL && text.size > 0)
 		problem = add_some_words(add, &text);
-	/* A phrase does not continue into the next value of an array. */
-	add->position += add->position != first_position;
 	return problem;
 }
 
@@ -176,6 +186,8 @@ add_number(struct addition *add, struct slice text, bool is_first)
 	if (is_first)
 		column_add_integer(add->segment, SEGMENT_NUMBER_COLUMN, field,
 		    number_to_order(number));
+	else
+		segment_note_several_numbers(add->segment, field);
 	if ((add->field->flags & FIELD_NOINDEX) == 0)
 		segment_add_number(
 		    add->segment, field, number_to_order(number));
@@ -273,7 +285,7 @@ add_field(struct addition *add, const struct index_field *field,
 
 	add->field = field;
 	add->has_value = false;
-	add->position = 0;
+	add->has_words = false;
 	problem = field->type == FIELD_VECTOR
 	    ? add_vector(add, source, err)
 	    : field_visit(source, field, add_value, add, err);
@@ -294,8 +306,7 @@ add_identity(struct addition *add, struct slice key)
 
 	column_add_cell(segment, SEGMENT_DOCUMENT_KEYS, 0,
 	    &(struct column_cell){.text = key});
-	column_add_integer(segment, SEGMENT_NUMBER_COLUMN, SEGMENT_OWN_FIELD,
-	    record->version.sequence);
+	column_add_sequence(segment, record->version.sequence);
 	if (record->word_count > 0)
 		column_add_integer(
 		    segment, SEGMENT_LENGTHS, 0, record->word_count);

@@ -7,6 +7,8 @@
 #define CELL_IS_CUT 0x40U
 #define CELL_IS_LOADED_FORM 0x80U
 
+static const struct entry_name least_name = {.kind = SEGMENT_LEAST_SEQUENCES};
+
 /* Returns log2 of the integers in a block. Scoring reads most lengths. */
 static unsigned
 block_bits(enum segment_entry_kind kind)
@@ -71,6 +73,19 @@ column_read_lengths(struct segment *segment, const struct doc_set *docs,
 			out[first + i] =
 			    u16_load(block.data + i * sizeof(*out));
 	}
+}
+
+uint32_t
+column_read_least_sequences(
+    struct segment *segment, uint64_t *out, struct error *err)
+{
+	struct slice list = segment_get(segment, &least_name, err);
+	uint32_t count = 0;
+
+	while (count < SEGMENT_DOCUMENTS_MAX / SEQUENCE_BLOCK_DOCUMENTS &&
+	    u64_take(&list, &out[count]))
+		count++;
+	return count;
 }
 
 uint64_t
@@ -143,6 +158,24 @@ column_add_integer(struct segment *segment, enum segment_entry_kind kind,
 		    entry->data + at, (uint16_t)u64_min(value, UINT16_MAX));
 	else
 		u64_store(entry->data + at, value);
+}
+
+void
+column_add_sequence(struct segment *segment, uint64_t sequence)
+{
+	size_t at = (segment->document_count - 1) / SEQUENCE_BLOCK_DOCUMENTS *
+	    sizeof(sequence);
+	struct map_entry *entry =
+	    entry_map_extend(&segment->entries, &least_name, 0);
+
+	column_add_integer(
+	    segment, SEGMENT_NUMBER_COLUMN, SEGMENT_OWN_FIELD, sequence);
+	if (entry->size <= at)
+		(void)segment_append(
+		    segment, &least_name, at + sizeof(sequence) - entry->size);
+	else
+		sequence = u64_min(sequence, u64_load(entry->data + at));
+	u64_store(entry->data + at, sequence);
 }
 
 void

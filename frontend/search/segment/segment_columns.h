@@ -39,6 +39,13 @@ void column_deinit(struct column *column);
 void column_read_lengths(struct segment *segment, const struct doc_set *docs,
     uint16_t *out, struct error *err);
 
+/*
+ * Copies the least sequence of each SEQUENCE_BLOCK_DOCUMENTS, live or not.
+ * Returns the number of blocks.
+ */
+uint32_t column_read_least_sequences(
+    struct segment *segment, uint64_t *out, struct error *err);
+
 /* Reads SEGMENT_NUMBER_COLUMN. */
 uint64_t column_get_integer(struct column *column, struct segment *segment,
     uint32_t doc, struct error *err);
@@ -54,6 +61,7 @@ struct slice column_get_key(struct column *column, struct segment *segment,
 /* These set the value of the newest document. */
 void column_add_integer(struct segment *segment, enum segment_entry_kind kind,
     unsigned field, uint64_t value);
+void column_add_sequence(struct segment *segment, uint64_t sequence);
 void column_add_cell(struct segment *segment, enum segment_entry_kind kind,
     unsigned field, const struct column_cell *cell);
 

@@ -24,8 +24,10 @@ enum segment_entry_kind {
 	SEGMENT_NUMBERS = 'n',
 	SEGMENT_NUMBER_COLUMN = 'o',
 	SEGMENT_TEXT_COLUMN = 'p',
+	SEGMENT_LEAST_SEQUENCES = 'q',
 	SEGMENT_STEM = 's',
 	SEGMENT_TERM = 't',
+	SEGMENT_SEVERAL_NUMBERS = 'u',
 	SEGMENT_CODES = 'v',
 	SEGMENT_RECORDS = 'z', /* sorts last */
 };
@@ -40,6 +42,7 @@ enum segment_entry_kind {
 #define POINT_ITEM_BYTES 18U /* and that of the longitude and latitude */
 
 #define POINT_BLOCK_DOCUMENTS 1024U
+#define SEQUENCE_BLOCK_DOCUMENTS 64U /* a word of a doc_set */
 
 struct entry_name {
 	enum segment_entry_kind kind;

@@ -2,8 +2,12 @@
 
 #include <math.h>
 
+#include "frontend/search/segment/segment_columns.h"
+
 /* A degree of latitude is a little longer. */
 #define DEGREE_METRES_MIN 111000.0
+/* Reading one number from its column takes as long as scanning this many. */
+#define PROBE_COST_NUMBERS 128U
 
 void
 segment_add_number(struct segment *segment, unsigned field, uint64_t order)
@@ -13,6 +17,16 @@ segment_add_number(struct segment *segment, unsigned field, uint64_t order)
 
 	u16_store(item, (uint16_t)(segment->document_count - 1));
 	u64_store(item + POSTING_BYTES, order);
+}
+
+void
+segment_note_several_numbers(struct segment *segment, unsigned field)
+{
+	struct entry_name name = {
+	    .kind = SEGMENT_SEVERAL_NUMBERS, .field = field};
+
+	if (entry_map_find(&segment->entries, &name) == NULL)
+		(void)segment_append(segment, &name, 1);
 }
 
 void
@@ -79,6 +93,33 @@ segment_match_numbers(struct segment *segment, unsigned field,
 }
 
 void
+segment_match_field_numbers(struct segment *segment,
+    const struct index_field *field, struct order_range range,
+    const struct doc_set *within, struct doc_set *out, struct error *err)
+{
+	struct entry_name several = {
+	    .kind = SEGMENT_SEVERAL_NUMBERS, .field = field->number};
+	struct column column = column_of_field(field);
+
+	/* A NOINDEX field has a column too, but matches nothing. */
+	if (doc_set_count(within) * PROBE_COST_NUMBERS >
+		segment->document_count ||
+	    (field->flags & FIELD_NOINDEX) != 0 ||
+	    segment_get(segment, &several, err).size > 0) {
+		(void)segment_match_numbers(
+		    segment, field->number, range, within, out, err);
+		return;
+	}
+	for (uint32_t doc = 0; doc_set_find(within, &doc); doc++) {
+		uint64_t order = column_get_integer(&column, segment, doc, err);
+
+		if (order != 0 && order >= range.least && order <= range.most)
+			doc_set_add_within(out, doc, within);
+	}
+	column_deinit(&column);
+}
+
+void
 segment_match_points(struct segment *segment, unsigned field,
     const struct geo_area *circle, const struct doc_set *within,
     struct doc_set *out, struct error *err)
@@ -99,7 +140,8 @@ segment_match_points(struct segment *segment, unsigned field,
 			    number_from_order(
 				u64_load(item.data + NUMBER_ITEM_BYTES))};
 
-			if (fabs(point.latitude - circle->middle.latitude) <=
+			if (doc_set_has(within, u16_load(item.data)) &&
+			    fabs(point.latitude - circle->middle.latitude) <=
 				degrees &&
 			    geo_distance(circle->middle, point) <=
 				circle->radius)

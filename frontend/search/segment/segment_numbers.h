@@ -6,6 +6,7 @@
 #define FRONTEND_SEARCH_SEGMENT_SEGMENT_NUMBERS_H
 
 #include "common/codec/geo.h"
+#include "frontend/search/schema/definition.h"
 #include "frontend/search/segment/segment.h"
 
 /* Both bounds are included. */
@@ -20,6 +21,9 @@ segment_add_number(struct segment *segment, unsigned field, uint64_t order);
 void segment_add_point(
     struct segment *segment, unsigned field, struct geo_point point);
 
+/* Records that the field's column does not have all of its numbers. */
+void segment_note_several_numbers(struct segment *segment, unsigned field);
+
 /*
  * Adds the documents of `within` that have a number in the range to `out`.
  * Returns the field's least number above the range, or UINT64_MAX.
@@ -27,6 +31,11 @@ void segment_add_point(
 uint64_t segment_match_numbers(struct segment *segment, unsigned field,
     struct order_range range, const struct doc_set *within, struct doc_set *out,
     struct error *err);
+
+/* The same for a field of the schema, and quick if `within` is small. */
+void segment_match_field_numbers(struct segment *segment,
+    const struct index_field *field, struct order_range range,
+    const struct doc_set *within, struct doc_set *out, struct error *err);
 
 /* The same for the points in a circle. */
 void segment_match_points(struct segment *segment, unsigned field,

@@ -64,6 +64,18 @@ term_pattern_append_prefix(struct buffer *out, struct slice pattern)
 	return pattern;
 }
 
+/* Returns a value that no character has if the text is empty. */
+static inline uint32_t
+take_character(struct slice *text)
+{
+	if (text->size == 0)
+		return UINT32_MAX;
+	if (text->data[0] >= 0x80)
+		return words_take_character(text);
+	text->size--;
+	return *text->data++;
+}
+
 /* The recursion is at most TERM_EDITS_MAX deep. */
 bool
 term_is_within_edits(struct slice a, struct slice b, unsigned edits)
@@ -71,12 +83,8 @@ term_is_within_edits(struct slice a, struct slice b, unsigned edits)
 	while (a.size > 0 || b.size > 0) {
 		struct slice a_rest = a;
 		struct slice b_rest = b;
-		uint32_t x =
-		    a.size > 0 ? words_take_character(&a_rest) : UINT32_MAX;
-		uint32_t y =
-		    b.size > 0 ? words_take_character(&b_rest) : UINT32_MAX;
 
-		if (x != y)
+		if (take_character(&a_rest) != take_character(&b_rest))
 			return edits > 0 &&
 			    (term_is_within_edits(a_rest, b_rest, edits - 1) ||
 				term_is_within_edits(a_rest, b, edits - 1) ||

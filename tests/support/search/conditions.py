@@ -10,6 +10,7 @@ import random
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
+from support.search.nearness import Limits, Operand, positions_of
 from support.search.schema import Field, Index, fold_tag
 from support.search.words import (STEMS, STOP_WORDS, TAGS, WORDS, edit_distance,
                                   escape, vary_case)
@@ -205,9 +206,53 @@ class Conditions:
             for text in self.rows[key].values[field.name]
             if wanted in " %s " % " ".join(text)})
 
+    def near_operand(self, fields: list[Field], words: list[str]) -> Operand:
+        """Takes a word, a union or a phrase from the start of the list."""
+        def accepted(word: str) -> set[tuple[str, str]]:
+            return {(field.name, one) for field in fields for one in (
+                [word] if self.is_verbatim or "NOSTEM" in field.options else
+                STEMS.get(word, word).split(" "))}
+
+        word, kind = words.pop(0), self.chance.random()
+        if kind < 0.2 and words:
+            phrase = [word, words.pop(0)]
+            return Operand('"%s"' % " ".join(map(escape, phrase)), [
+                {(field.name, one) for field in fields} for one in phrase])
+        if kind < 0.4:
+            other = self.chance.choice(PLAIN_WORDS)
+            return Operand("(%s|%s)" % (escape(word), other),
+                           [accepted(word) | accepted(other)])
+        return Operand(escape(word), [accepted(word)])
+
+    def near_words(self, fields: list[Field]) -> tuple[Condition, Limits]:
+        """Returns words of some document, which match only with the limits."""
+        chance = self.chance
+        places = {key: positions_of(row, self.index.fields("TEXT"))
+                  for key, row in self.rows.items()}
+        words = [word for _, word in chance.choice(
+            [*places.values(), {}]).values()][chance.randrange(3):][:8]
+        words = [word for word in words if chance.random() < 0.7]
+        words += ["green", "chair", "red"]
+        operands = [self.near_operand(fields, words)]
+        while words and (len(operands) < 2 or chance.random() < 0.3):
+            operands.append(self.near_operand(fields, words))
+        if chance.random() < 0.3:
+            chance.shuffle(operands)
+        limits = Limits(chance.choice((-1, 0, 0, 1, 2, 5, 99, 110)),
+                        chance.random() < 0.5)
+        return Condition(" ".join(one.text for one in operands), {
+            key for key in places if limits.hold(operands, places[key])},
+            INTERSECTION), limits
+
+    def near(self, fields: list[Field]) -> Condition:
+        words, limits = self.near_words(fields)
+        return Condition("((%s)=>{%s})" % (words.text, limits.attributes()),
+                         words.keys)
+
     def text(self, fields: list[Field]) -> Condition:
-        return self.chance.choice(
-            (self.word, self.word, self.expansion, self.phrase))(fields)
+        return self.chance.choices(
+            (self.word, self.expansion, self.phrase, self.near),
+            (4, 2, 2, 1))[0](fields)
 
     def text_in_fields(self) -> Condition:
         fields = self.chance.sample(

@@ -1,0 +1,44 @@
+/*
+ * term_lists - expands a word, a phrase or a tag into the lists of a segment.
+ *
+ * A word's list has occurrences, and a tag's has documents. A phrase yields one
+ * list for each field, with the occurrences at which the phrase begins.
+ */
+#ifndef FRONTEND_SEARCH_MATCH_TERM_LISTS_H
+#define FRONTEND_SEARCH_MATCH_TERM_LISTS_H
+
+#include "frontend/search/query/query.h"
+
+struct term_lists {
+	const struct query *query;
+	struct segment *segment;
+	/* Gets each list that is not empty. It must not read a segment. */
+	void (*visit)(struct term_lists *lists, const struct index_field *field,
+	    struct slice list);
+};
+
+static inline size_t
+term_item_bytes(const struct index_field *field)
+{
+	return field->type == FIELD_TEXT ? OCCURRENCE_BYTES : POSTING_BYTES;
+}
+
+/* Returns the node's next word or tag. A phrase counts as one word. */
+static inline const struct query_term *
+term_next(const struct query_node *node, const struct query_term *term)
+{
+	return node->kind == NODE_TAGS ? term->next : NULL;
+}
+
+/* Visits the lists of what the query has spelled out, or given a pattern for. */
+void term_lists_visit_typed(struct term_lists *lists,
+    const struct query_node *node, const struct query_term *term);
+
+/* Visits the lists of the other words with the term's stem. */
+void term_lists_visit_stem(struct term_lists *lists,
+    const struct query_node *node, const struct query_term *term);
+
+/* Visits all lists of a node of the kind WORD, PHRASE or TAGS. */
+void term_lists_visit(struct term_lists *lists, const struct query_node *node);
+
+#endif
