@@ -13,7 +13,7 @@
 struct term_counts {
 	uint32_t number; /* of the term in its query */
 	uint32_t doc_count;
-	/* The first so many documents have the typed word, not only its stem. */
+	/* The first documents have the typed word, and not only its stem. */
 	uint32_t typed_count;
 	size_t bytes;
 	uint16_t *docs; /* in any order */

@@ -30,7 +30,7 @@ term_next(const struct query_node *node, const struct query_term *term)
 	return node->kind == NODE_TAGS ? term->next : NULL;
 }
 
-/* Visits the lists of what the query has spelled out, or given a pattern for. */
+/* Visits the lists of the term as typed, or of the words that fit it. */
 void term_lists_visit_typed(struct term_lists *lists,
     const struct query_node *node, const struct query_term *term);
 
