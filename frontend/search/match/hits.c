@@ -47,6 +47,7 @@ hits_deinit(struct hits *hits)
 	buffer_deinit(&hits->pending);
 }
 
+/* Ranks hits until one has read the store. The others wait for later steps. */
 static void
 add_pending(struct hits *hits, uint32_t part, const struct doc_set *found,
     const float *scores)
@@ -60,8 +61,12 @@ add_pending(struct hits *hits, uint32_t part, const struct doc_set *found,
 		struct pending_hit hit = {
 		    {part, doc}, scores != NULL ? scores[doc] : 0};
 
-		buffer_append(&hits->pending, &hit, sizeof(hit));
+		if (hits->options.is_unordered || hits->snapshot->is_open)
+			buffer_append(&hits->pending, &hit, sizeof(hit));
+		else
+			ranking_offer(&hits->ranking, hit.ref, hit.score);
 	}
+	(void)budget_spend(hits->query->budget, count);
 	(void)budget_charge(hits->query->budget, buffer_size(&hits->pending));
 }
 

@@ -162,9 +162,10 @@ ranking_offer(struct ranking *ranking, struct doc_ref ref, float score)
 
 /* Returns the documents whose numbers do not all come after the last hit's. */
 static struct doc_set *
-find_contenders(struct ranking *ranking, uint32_t part,
-    const struct doc_set *docs, const struct hit *last)
+find_contenders(
+    struct ranking *ranking, uint32_t part, const struct doc_set *docs)
 {
+	const struct hit *last = top_list_last(&ranking->hits);
 	struct snapshot *snapshot = ranking->snapshot;
 	struct doc_set *narrowed = doc_set_create_like(docs);
 
@@ -177,6 +178,39 @@ find_contenders(struct ranking *ranking, uint32_t part,
 	return narrowed;
 }
 
+static bool
+can_narrow(const struct ranking *ranking, uint32_t count)
+{
+	const struct hit *last = top_list_last(&ranking->hits);
+
+	return count >= NARROWED_DOCUMENTS_MIN && last != NULL &&
+	    last->rank != RANK_MISSING &&
+	    (ranking->order.field->flags & FIELD_NOINDEX) == 0;
+}
+
+/* Offers and removes up to `count` documents, in the order's direction. */
+static void
+offer_some(struct ranking *ranking, uint32_t part, struct doc_set *docs,
+    const float *scores, uint32_t count)
+{
+	bool is_reversed = ranking->order.is_descending;
+
+	for (uint32_t i = 0; i < docs->word_count && count > 0; i++) {
+		uint32_t at = is_reversed ? docs->word_count - 1 - i : i;
+		uint64_t *word = &docs->words[at];
+
+		for (; *word != 0 && count > 0; count--) {
+			uint32_t doc = 64 * at +
+			    (uint32_t)(is_reversed ? 63 - __builtin_clzll(*word)
+						   : __builtin_ctzll(*word));
+
+			*word ^= UINT64_C(1) << (doc % 64);
+			ranking_offer(ranking, (struct doc_ref){part, doc},
+			    scores != NULL ? scores[doc] : 0);
+		}
+	}
+}
+
 /*
  * The first documents set a bound, which usually excludes most others: times
  * and IDs grow with the documents' numbers.
@@ -185,26 +219,21 @@ static void
 offer_by_number(struct ranking *ranking, uint32_t part,
     const struct doc_set *docs, const float *scores)
 {
-	uint16_t *list = ranking->snapshot->scratch->docs;
-	uint32_t count = doc_set_list(docs, list);
-	bool can_narrow = (ranking->order.field->flags & FIELD_NOINDEX) == 0;
-	struct doc_set *contenders = NULL;
+	struct doc_set *left = doc_set_copy(docs);
+	uint32_t count = doc_set_count(docs);
 
-	for (uint32_t i = 0; i < count; i++) {
-		uint32_t doc =
-		    list[ranking->order.is_descending ? count - 1 - i : i];
-		const struct hit *last = top_list_last(&ranking->hits);
+	if (top_list_last(&ranking->hits) == NULL)
+		offer_some(ranking, part, left, scores,
+		    (uint32_t)u64_min(count, ranking->hits.count_max) +
+			NARROWED_DOCUMENTS_MIN);
+	if (can_narrow(ranking, doc_set_count(left))) {
+		struct doc_set *all = left;
 
-		if (contenders == NULL && can_narrow && last != NULL &&
-		    last->rank != RANK_MISSING &&
-		    (i == 0 || i >= NARROWED_DOCUMENTS_MIN) &&
-		    count - i >= NARROWED_DOCUMENTS_MIN)
-			contenders = find_contenders(ranking, part, docs, last);
-		if (contenders == NULL || doc_set_has(contenders, doc))
-			ranking_offer(ranking, (struct doc_ref){part, doc},
-			    scores != NULL ? scores[doc] : 0);
+		left = find_contenders(ranking, part, all);
+		doc_set_release(all);
 	}
-	doc_set_release(contenders);
+	offer_some(ranking, part, left, scores, count);
+	doc_set_release(left);
 	(void)budget_spend(ranking->snapshot->budget, count);
 }
 
