@@ -26,6 +26,8 @@
 struct reload {
 	struct supervisor *supervisor;
 	struct config *next;
+	struct plan *plan;
+	enum worker_change changes[PLAN_WORKERS_MAX];
 	struct unapplied unapplied;
 	int *client;
 	struct buffer *answer;
@@ -54,14 +56,13 @@ find_change(const struct supervisor *supervisor, const struct child *child,
 
 /* Appends the member `name`: the workers that have this change. */
 static void
-list_workers(struct reload *reload, const char *name,
-    const enum worker_change changes[], enum worker_change wanted)
+list_workers(struct reload *reload, const char *name, enum worker_change wanted)
 {
 	const struct supervisor *supervisor = reload->supervisor;
 
 	answer_list_begin(reload->answer, name);
 	for (size_t i = 0; i < supervisor->child_count; i++)
-		if (changes[i] == wanted)
+		if (reload->changes[i] == wanted)
 			answer_list_add(
 			    reload->answer, supervisor->children[i].plan->name);
 	buffer_append_byte(reload->answer, ']');
@@ -101,13 +102,24 @@ list_missing(const struct programs *programs, struct buffer *out)
 }
 
 static void
-run(struct reload *reload, bool is_dry)
+plan_workers(struct reload *reload)
 {
 	struct supervisor *supervisor = reload->supervisor;
 	const struct config *before = supervisor->config;
-	enum worker_change changes[PLAN_WORKERS_MAX] = {WORKER_UNCHANGED};
+
+	supervisor->config = reload->next;
+	reload->plan = supervisor_make_plan(supervisor);
+	supervisor->config = before;
+	for (size_t i = 0; i < supervisor->child_count; i++)
+		reload->changes[i] = find_change(supervisor,
+		    &supervisor->children[i], &reload->plan->workers[i]);
+}
+
+static void
+run(struct reload *reload, bool is_dry)
+{
+	struct supervisor *supervisor = reload->supervisor;
 	uint64_t mark = named_files_password_mark(reload->next);
-	struct plan *plan;
 
 	/* A password that is set for the first time does create a user. */
 	reload->unapplied.has_password = mark != 0 &&
@@ -116,26 +128,21 @@ run(struct reload *reload, bool is_dry)
 	    is_dry ? "true" : "false");
 	changes_list(supervisor->config, reload->next, &reload->unapplied,
 	    reload->answer);
-	supervisor->config = reload->next;
-	plan = supervisor_make_plan(supervisor);
-	supervisor->config = before;
-	for (size_t i = 0; i < supervisor->child_count; i++)
-		changes[i] = find_change(
-		    supervisor, &supervisor->children[i], &plan->workers[i]);
-	list_workers(reload, "workers", changes, WORKER_RESTARTED);
-	list_workers(reload, "reconfigured", changes, WORKER_RECONFIGURED);
+	list_workers(reload, "workers", WORKER_RESTARTED);
+	list_workers(reload, "reconfigured", WORKER_RECONFIGURED);
 	list_missing(&supervisor->programs, reload->answer);
 	if (is_dry) {
-		forecast_connections(supervisor, changes, reload->answer);
+		forecast_connections(
+		    supervisor, reload->changes, reload->answer);
 		buffer_append_byte(reload->answer, '}');
-		plan_close(plan);
+		plan_close(reload->plan);
 		configuration_close(reload->next);
 		return;
 	}
 	supervisor->attempt.unapplied = reload->unapplied;
 	supervisor->attempt.password_mark = mark;
-	attempt_begin(supervisor, reload->next, plan, changes, *reload->client,
-	    buffer_slice(reload->answer));
+	attempt_begin(supervisor, reload->next, reload->plan, reload->changes,
+	    *reload->client, buffer_slice(reload->answer));
 	*reload->client = -1;
 }
 
@@ -292,7 +299,7 @@ refuse(struct supervisor *supervisor, bool is_dry, struct buffer *answer,
 
 /*
  * A link that was switched to a wrong name must not pass for no change. New
- * settings apply all the same, as they did in 0.6.0.
+ * settings and renewed files apply all the same, as they did in 0.6.0.
  */
 static enum status
 check_start_path(const struct reload *reload, struct error *err)
@@ -303,6 +310,10 @@ check_start_path(const struct reload *reload, struct error *err)
 	for (enum config_key i = 0; i < CONFIG_KEY_COUNT; i++)
 		if (strcmp(config_text(supervisor->config, i),
 			config_text(reload->next, i)) != 0)
+			return STATUS_OK;
+	for (size_t i = 0; i < supervisor->child_count; i++)
+		if (!is_same(&supervisor->children[i].plan->settings,
+			&reload->plan->workers[i].settings))
 			return STATUS_OK;
 	return path_exists(path)
 	    ? STATUS_OK
@@ -325,11 +336,14 @@ reload(struct supervisor *supervisor, bool is_dry, bool server_waits,
 
 	config_init(reload.next);
 	if (read_configuration(&reload, &err) &&
-	    check_start_path(&reload, &err) == STATUS_OK &&
 	    check_programs(supervisor, true, &err) == STATUS_OK &&
 	    check_files(supervisor, &err) == STATUS_OK) {
-		run(&reload, is_dry);
-		return;
+		plan_workers(&reload);
+		if (check_start_path(&reload, &err) == STATUS_OK) {
+			run(&reload, is_dry);
+			return;
+		}
+		plan_close(reload.plan);
 	}
 	configuration_close(reload.next);
 	refuse(supervisor, is_dry, answer, &err);
