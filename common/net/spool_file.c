@@ -331,3 +331,10 @@ spool_buffer_consume(struct spool_buffer *buffer, size_t size)
 	if (buffer->mapping == NULL)
 		release(buffer, buffer->start / STEP_BYTES * STEP_BYTES);
 }
+
+void
+spool_buffer_discard(struct spool_buffer *buffer, size_t size)
+{
+	spool_buffer_consume(buffer, size);
+	release(buffer, buffer->start / STEP_BYTES * STEP_BYTES);
+}

@@ -112,4 +112,7 @@ struct slice spool_buffer_read(struct spool_buffer *buffer);
 
 void spool_buffer_consume(struct spool_buffer *buffer, size_t size);
 
+/* The same, but a mapped buffer too returns the blocks, and loses the bytes. */
+void spool_buffer_discard(struct spool_buffer *buffer, size_t size);
+
 #endif

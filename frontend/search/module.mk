@@ -16,7 +16,8 @@ $(call library,frontend/search,\
     segment/segment_vectors.c source/field_values.c text/analyzer.c \
     text/term_pattern.c text/words.c vector/vector_code.c \
     vector/vector_kernel.c vector/vector_value.c,\
-    common/os common/lsm/table frontend/search/schema frontend/redis/protocol,\
+    common/net common/os common/lsm/table frontend/search/schema \
+    frontend/redis/protocol,\
     -lm -lstemmer -lutf8proc)
 $(call unit_tests,frontend/search,\
     test_query_cost test_segment_pool test_snapshot test_vector_code,\

@@ -2,14 +2,19 @@
 
 #include <inttypes.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/codec/decimal.h"
+#include "common/net/spool_file.h"
+#include "common/os/path.h"
 #include "common/os/random.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
 /* JavaScript's numbers hold this many bits. */
 #define ID_BITS 53
+/* Rows go to the file in pieces of this size, so most cursors need no disk. */
+#define SPOOL_AFTER_BYTES (1U << 20)
 
 struct cursor {
 	struct named named; /* by struct cursor_name */
@@ -17,8 +22,15 @@ struct cursor {
 	uint64_t total;
 	uint64_t used_ms;
 	size_t bytes;
-	struct slice unread;
+	struct spool_buffer *spooled; /* NULL if all rows are in memory */
+	struct slice later; /* the unread part of `rows` */
 	uint8_t rows[];
+};
+
+/* No row lies in both parts. */
+struct unread_rows {
+	struct slice spooled;
+	struct slice later;
 };
 
 /* Rights are checked by index, so no other index may lead to a cursor. */
@@ -31,6 +43,7 @@ static void
 remove_cursor(struct cursors *cursors, struct cursor *cursor)
 {
 	cursors->bytes -= cursor->bytes;
+	spool_buffer_close(cursor->spooled);
 	name_table_remove(&cursors->table, &cursor->named);
 }
 
@@ -40,14 +53,45 @@ has_expired(const struct cursor *cursor, uint64_t now_ms)
 	return now_ms > cursor->used_ms + cursor->options.idle_ms;
 }
 
+static bool
+disk_has_room(const struct cursors *cursors, size_t bytes)
+{
+	struct directory_space space;
+	struct error ignored;
+
+	return directory_space(file_system_real(), cursors->directory, &space,
+		   &ignored) == STATUS_OK &&
+	    space.free_bytes >= cursors->floor_bytes + bytes;
+}
+
+/* An abandoned cursor must not keep the store from accepting writes. */
+static void
+free_disk(struct cursors *cursors)
+{
+	for (size_t i = cursors->table.count; i-- > 0;) {
+		struct cursor *cursor = cursors->table.all[i];
+
+		if (cursor->spooled == NULL)
+			continue;
+		if (disk_has_room(cursors, 0))
+			return;
+		remove_cursor(cursors, cursor);
+	}
+}
+
 void
 cursors_expire(struct cursors *cursors, uint64_t now_ms)
 {
 	for (size_t i = cursors->table.count; i-- > 0;)
 		if (has_expired(cursors->table.all[i], now_ms))
 			remove_cursor(cursors, cursors->table.all[i]);
+	free_disk(cursors);
 	if (cursors->table.count == 0)
 		name_table_deinit(&cursors->table);
+	if (spool_file_bytes(cursors->spool) == 0) {
+		spool_file_close(cursors->spool);
+		cursors->spool = NULL;
+	}
 }
 
 void
@@ -71,11 +115,12 @@ append_in_resp3(struct buffer *out, struct slice pairs)
 	int64_t size;
 
 	while (text_cut_line(&rest, &line)) {
-		if (line.data[0] != '$' ||
+		if (!slice_starts_with(line, slice_of_string("$")) ||
 		    !decimal_parse(text_behind(line, 1), &size))
 			continue;
 		if (size >= 0) {
-			rest = text_behind(rest, (size_t)size + 2);
+			rest = text_behind(
+			    rest, u64_min((uint64_t)size + 2, rest.size));
 			continue;
 		}
 		buffer_append(
@@ -86,31 +131,114 @@ append_in_resp3(struct buffer *out, struct slice pairs)
 	buffer_append_slice(out, pairs);
 }
 
-void
-cursors_write_rows(struct search_reply *reply, struct slice *rows,
-    uint64_t count, uint64_t total)
+static bool
+take_row(struct unread_rows *rows, uint32_t *pair_count, struct slice *pairs)
+{
+	struct slice *part =
+	    rows->spooled.size > 0 ? &rows->spooled : &rows->later;
+
+	return u32_take(part, pair_count) && sized_take(part, pairs);
+}
+
+/* Consumes up to `count` rows, and makes the reply from them. */
+static void
+write_page(struct search_reply *reply, struct unread_rows *rows, uint64_t count,
+    uint64_t total)
 {
 	struct buffer *out = &reply->bytes;
 	size_t written = 0;
 	struct slice pairs;
 	uint32_t pair_count;
 
-	while (written < count && u32_take(rows, &pair_count) &&
-	    sized_take(rows, &pairs) && reply_reserve(reply, pairs.size)) {
+	while (written < count && take_row(rows, &pair_count, &pairs) &&
+	    reply_reserve(reply, pairs.size)) {
 		if (reply->protocol == 3) {
 			resp_write_map(out, reply->protocol, 2);
 			resp_write_simple(out, "extra_attributes");
-		}
-		resp_write_map(out, reply->protocol, pair_count);
-		if (reply->protocol == 3) {
+			resp_write_map(out, reply->protocol, pair_count);
 			append_in_resp3(out, pairs);
 			reply_end_result(out);
 		} else {
+			resp_write_map(out, reply->protocol, pair_count);
 			buffer_append_slice(out, pairs);
 		}
 		written++;
 	}
 	reply_enclose(out, reply->protocol, written, total);
+}
+
+void
+cursors_write_rows(
+    struct search_reply *reply, struct slice rows, uint64_t total)
+{
+	write_page(
+	    reply, &(struct unread_rows){.later = rows}, UINT64_MAX, total);
+}
+
+static bool
+append_to_file(struct cursors *cursors, struct cursor_rows *rows)
+{
+	struct slice bytes = buffer_slice(&rows->later);
+	struct error ignored;
+
+	if (cursors->directory == NULL || !disk_has_room(cursors, bytes.size))
+		return false;
+	if (rows->spooled != NULL)
+		return spool_buffer_append(rows->spooled, bytes);
+	if (cursors->spool == NULL &&
+	    spool_file_open(cursors->directory, &cursors->spool, &ignored) !=
+		STATUS_OK)
+		return false;
+	rows->spooled = spool_buffer_create_mapped(
+	    cursors->spool, bytes, bytes.size, SPOOL_REGION_BYTES);
+	return rows->spooled != NULL;
+}
+
+static bool
+fits_memory(const struct cursors *cursors, const struct cursor_rows *rows)
+{
+	return cursors->bytes + sizeof(struct cursor) +
+	    buffer_size(&rows->later) <=
+	    cursors->bytes_max;
+}
+
+/* What the disk refuses stays in memory, so cursors work on a full disk. */
+static void
+spool_rows(struct cursor_rows *rows, struct search_command *command)
+{
+	struct cursors *cursors = command->setup.cursors;
+
+	rows->is_disk_short =
+	    rows->is_disk_short || !append_to_file(cursors, rows);
+	if (!rows->is_disk_short) {
+		budget_refund(&command->budget, buffer_size(&rows->later));
+		buffer_clear(&rows->later, SIZE_MAX);
+	}
+	if (!fits_memory(cursors, rows))
+		budget_fail(&command->budget,
+		    "ERR the open cursors would exceed their %zu MiB of memory "
+		    "and their room on the disk; read or delete some, or free "
+		    "some space",
+		    cursors->bytes_max >> 20);
+}
+
+void
+cursor_rows_add(
+    struct cursor_rows *rows, struct search_command *command, struct slice row)
+{
+	if (!budget_charge(&command->budget, row.size) ||
+	    !budget_spend(&command->budget, row.size / 16))
+		return;
+	buffer_append_slice(&rows->later, row);
+	if (buffer_size(&rows->later) >= SPOOL_AFTER_BYTES)
+		spool_rows(rows, command);
+}
+
+void
+cursor_rows_deinit(struct cursor_rows *rows)
+{
+	spool_buffer_close(rows->spooled);
+	buffer_deinit(&rows->later);
 }
 
 static void
@@ -130,26 +258,16 @@ find_cursor(const struct cursors *cursors, const struct cursor_name *name)
 	    &cursors->table, 0, slice_of(name, sizeof(*name)));
 }
 
-void
-cursors_open(struct search_command *command, struct slice rows, uint64_t total,
-    const struct cursor_options *options)
+static uint64_t
+add_cursor(struct search_command *command, struct cursor_rows *rows,
+    uint64_t total, const struct cursor_options *options)
 {
 	struct cursor_name name = {.index_hash = command->setup.index_hash};
 	struct cursors *cursors = command->setup.cursors;
+	struct slice later = buffer_slice(&rows->later);
+	size_t bytes = sizeof(struct cursor) + later.size;
 	struct cursor *cursor;
-	size_t bytes;
 
-	cursors_write_rows(&command->reply, &rows, options->count, total);
-	bytes = sizeof(*cursor) + rows.size;
-	if (rows.size > 0 && cursors->bytes + bytes > cursors->bytes_max)
-		budget_fail(&command->budget,
-		    "ERR the open cursors would exceed their %zu MiB of "
-		    "memory; read or delete some",
-		    cursors->bytes_max >> 20);
-	if (rows.size == 0 || !budget_is_ok(&command->budget)) {
-		write_id(&command->reply, 0);
-		return;
-	}
 	while (name.id == 0 || find_cursor(cursors, &name) != NULL) {
 		random_fill(&name.id, sizeof(name.id));
 		name.id >>= 64 - ID_BITS;
@@ -160,10 +278,28 @@ cursors_open(struct search_command *command, struct slice rows, uint64_t total,
 	cursor->total = total;
 	cursor->used_ms = clock_monotonic_ms(command->setup.clock);
 	cursor->bytes = bytes;
-	cursor->unread =
-	    slice_of(memcpy(cursor->rows, rows.data, rows.size), rows.size);
+	cursor->spooled = rows->spooled;
+	rows->spooled = NULL;
+	cursor->later =
+	    slice_of(memcpy(cursor->rows, later.data, later.size), later.size);
 	cursors->bytes += bytes;
-	write_id(&command->reply, name.id);
+	return name.id;
+}
+
+void
+cursors_open(struct search_command *command, struct cursor_rows *rows,
+    uint64_t total, const struct cursor_options *options)
+{
+	bool has_rows = rows->spooled != NULL || buffer_size(&rows->later) > 0;
+
+	if (has_rows &&
+	    (rows->spooled != NULL ||
+		!fits_memory(command->setup.cursors, rows)))
+		spool_rows(rows, command);
+	write_id(&command->reply,
+	    has_rows && budget_is_ok(&command->budget)
+		? add_cursor(command, rows, total, options)
+		: 0);
 }
 
 /* FT.CURSOR READ and DEL */
@@ -188,17 +324,28 @@ static void
 read_cursor(struct search_command *command, struct cursor *cursor)
 {
 	const struct cursor_call *call = command->state;
-	struct slice rows = cursor->unread;
+	struct unread_rows rows = {.later = cursor->later};
+	bool has_more;
 
-	cursors_write_rows(&command->reply, &rows,
+	if (cursor->spooled != NULL)
+		rows.spooled = spool_buffer_slice(cursor->spooled);
+	write_page(&command->reply, &rows,
 	    call->count > 0 ? call->count : cursor->options.count,
 	    cursor->total);
 	if (!budget_is_ok(&command->budget))
 		return;
-	cursor->unread = rows;
-	write_id(&command->reply, rows.size > 0 ? call->name.id : 0);
-	if (rows.size == 0)
+	has_more = rows.spooled.size > 0 || rows.later.size > 0;
+	write_id(&command->reply, has_more ? call->name.id : 0);
+	cursor->later = rows.later;
+	if (!has_more) {
 		remove_cursor(command->setup.cursors, cursor);
+	} else if (rows.spooled.size > 0) {
+		spool_buffer_discard(cursor->spooled,
+		    spool_buffer_size(cursor->spooled) - rows.spooled.size);
+	} else {
+		spool_buffer_close(cursor->spooled);
+		cursor->spooled = NULL;
+	}
 }
 
 static bool

@@ -8,6 +8,7 @@ struct aggregation {
 	struct pipeline pipeline;
 	bool has_cursor;
 	struct cursor_options cursor;
+	struct cursor_rows unread;
 	uint64_t row_count;
 };
 
@@ -55,8 +56,9 @@ parse(struct search_command *command, struct arguments *args)
 }
 
 static void
-collect_row(struct search_reply *reply, struct aggregation *state)
+collect_row(struct search_command *command, struct aggregation *state)
 {
+	struct search_reply *reply = &command->reply;
 	struct buffer *rows = &reply->bytes;
 	uint8_t *header;
 
@@ -71,22 +73,26 @@ collect_row(struct search_reply *reply, struct aggregation *state)
 	u32_store(header, (uint32_t)reply->pair_count);
 	u32_store(header + sizeof(uint32_t),
 	    (uint32_t)(buffer_size(rows) - reply->map_offset));
-	(void)reply_reserve(reply, 0);
+	if (reply_reserve(reply, 0) && state->has_cursor &&
+	    state->row_count > state->cursor.count) {
+		size_t size = (size_t)(rows->data + rows->end - header);
+
+		cursor_rows_add(
+		    &state->unread, command, slice_of(header, size));
+		rows->end -= size;
+	}
 }
 
 static void
-finish(struct search_command *command, const struct aggregation *state)
+finish(struct search_command *command, struct aggregation *state)
 {
 	uint64_t total = pipeline_total(&state->pipeline);
 	struct buffer collected = command->reply.bytes;
-	struct slice rows = buffer_slice(&collected);
 
 	command->reply.bytes = (struct buffer){0};
+	cursors_write_rows(&command->reply, buffer_slice(&collected), total);
 	if (state->has_cursor)
-		cursors_open(command, rows, total, &state->cursor);
-	else
-		cursors_write_rows(
-		    &command->reply, &rows, state->row_count, total);
+		cursors_open(command, &state->unread, total, &state->cursor);
 	buffer_deinit(&collected);
 }
 
@@ -96,7 +102,7 @@ step(struct search_command *command)
 	struct aggregation *state = command->state;
 
 	if (pipeline_advance(&state->pipeline))
-		collect_row(&command->reply, state);
+		collect_row(command, state);
 	if (state->pipeline.has_ended)
 		finish(command, state);
 	return state->pipeline.has_ended;
@@ -107,6 +113,7 @@ deinit(struct search_command *command)
 {
 	struct aggregation *state = command->state;
 
+	cursor_rows_deinit(&state->unread);
 	pipeline_deinit(&state->pipeline);
 }
 

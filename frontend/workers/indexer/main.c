@@ -163,6 +163,8 @@ on_tick(void *context)
 		    view_reader_take_damaged(indexer->shared.view));
 	(void)!view_reader_idle_refresh(indexer->shared.view, &ignored);
 	segment_writer_tick(&indexer->shared.writer);
+	indexer->queue.cursors.floor_bytes =
+	    segment_writer_floor_bytes(&indexer->shared.writer);
 	cursors_expire(
 	    &indexer->queue.cursors, clock_monotonic_ms(&clock_system));
 	if (indexer->failed_ticks++ == 0 && indexer->tick_count > 0)
@@ -241,6 +243,8 @@ on_start(void *context, struct worker *worker, struct error *err)
 	indexer->follower.runtime_directory =
 	    settings_string(settings, "runtime_dir");
 	query_queue_init(&indexer->queue, &indexer->follower);
+	indexer->queue.cursors.directory =
+	    indexer->shared.writer.pool.directory;
 	indexer->shared.cursors = &indexer->queue.cursors;
 	indexer->damage =
 	    damage_reporter_create(loop, settings_string(settings, "sink"));

@@ -65,13 +65,18 @@ finish_job(struct executor_job *job)
 	}
 }
 
+uint64_t
+segment_writer_floor_bytes(const struct segment_writer *writer)
+{
+	return writer->has_own_disk ? 0 : writer->usage.page->disk_floor_bytes;
+}
+
 /* A file is smaller than its segment was in memory. */
 static enum status
 check_space(struct segment_writer *writer, const struct segment *segment,
     struct error *err)
 {
-	uint64_t floor_bytes =
-	    writer->has_own_disk ? 0 : writer->usage.page->disk_floor_bytes;
+	uint64_t floor_bytes = segment_writer_floor_bytes(writer);
 	struct directory_space space;
 
 	if (directory_space(file_system_real(), writer->pool.directory, &space,

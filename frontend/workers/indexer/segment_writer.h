@@ -71,6 +71,9 @@ segment_writer_discard(struct segment_writer *writer, struct segment *segment);
 /* Returns true if the directory was deleted or replaced since the start. */
 bool segment_writer_has_lost_directory(const struct segment_writer *writer);
 
+/* Returns the bytes that must stay free on the directory's disk. */
+uint64_t segment_writer_floor_bytes(const struct segment_writer *writer);
+
 /* Returns false while no document may be added. */
 bool segment_writer_has_room(const struct segment_writer *writer);
 
