@@ -1,7 +1,6 @@
 #include "frontend/search/aggregate/pipeline.h"
 
 #include "common/base/array.h"
-#include "frontend/search/aggregate/expression.h"
 #include "frontend/search/aggregate/row_grouper.h"
 #include "frontend/search/aggregate/row_sorter.h"
 
@@ -26,8 +25,8 @@ struct stage {
 void
 pipeline_init(struct pipeline *pipeline, const struct query *query)
 {
-	*pipeline =
-	    (struct pipeline){.row = {.query = query, .hits = &pipeline->hits}};
+	*pipeline = (struct pipeline){0};
+	row_init(&pipeline->row, query, &pipeline->hits);
 }
 
 void
@@ -82,7 +81,7 @@ parse_apply(struct pipeline *pipeline, struct arguments *args)
 	struct stage *stage = add_stage(pipeline, STAGE_APPLY);
 	struct slice text = arguments_take(args, "APPLY");
 
-	stage->expression = expression_parse(&pipeline->row, text);
+	stage->expression = row_parse_expression(&pipeline->row, text);
 	stage->slot = row_define(&pipeline->row,
 	    arguments_accept(args, "AS") ? arguments_take(args, "AS") : text);
 }
@@ -146,8 +145,8 @@ static void
 parse_filter(struct pipeline *pipeline, struct arguments *args)
 {
 	end_paging_step(pipeline);
-	add_stage(pipeline, STAGE_FILTER)->expression =
-	    expression_parse(&pipeline->row, arguments_take(args, "FILTER"));
+	add_stage(pipeline, STAGE_FILTER)->expression = row_parse_expression(
+	    &pipeline->row, arguments_take(args, "FILTER"));
 }
 
 static void
@@ -220,10 +219,10 @@ pass(struct stage *stage, struct row *row)
 	switch (stage->kind) {
 	case STAGE_APPLY:
 		row->properties[stage->slot].value =
-		    expression_evaluate(stage->expression, row);
+		    evaluator_run(stage->expression, &row->scope);
 		return true;
 	case STAGE_FILTER:
-		value = expression_evaluate(stage->expression, row);
+		value = evaluator_run(stage->expression, &row->scope);
 		stage->row_count += row_value_is_true(&value);
 		return row_value_is_true(&value);
 	case STAGE_LIMIT:
@@ -275,12 +274,19 @@ take_row(struct pipeline *pipeline)
 bool
 pipeline_advance(struct pipeline *pipeline)
 {
+	if (pipeline->current != NULL &&
+	    pipeline->current->grouper.is_expanding) {
+		row_grouper_add(&pipeline->current->grouper, &pipeline->row);
+		return false;
+	}
 	row_clear(&pipeline->row);
 	if (!take_row(pipeline))
 		return false;
-	for (size_t i = pipeline->first_open; i < pipeline->count; i++)
-		if (!pass(&pipeline->stages[i], &pipeline->row))
+	for (size_t i = pipeline->first_open; i < pipeline->count; i++) {
+		pipeline->current = &pipeline->stages[i];
+		if (!pass(pipeline->current, &pipeline->row))
 			return false;
+	}
 	return true;
 }
 

@@ -23,6 +23,7 @@ struct pipeline {
 	struct stage *stages;
 	size_t count;
 	size_t first_open; /* the stages before it get no more rows */
+	struct stage *current; /* the last one that the row has reached */
 	/* Of the step that a SORTBY or a LIMIT can still join: */
 	bool has_sort;
 	bool has_limit; /* it is the last stage of its kind */

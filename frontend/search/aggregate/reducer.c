@@ -3,13 +3,14 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "common/base/mem.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/base/arithmetic.h"
+#include "common/base/array.h"
 #include "frontend/search/aggregate/row_sorter.h"
 #include "frontend/search/text/words.h"
 
-/* Of a name table's arrays, and of malloc(). */
-#define DISTINCT_OVERHEAD_BYTES 48U
+/* Of malloc(), and of the array or table that holds a value. */
+#define VALUE_OVERHEAD_BYTES 48U
+#define ELEMENT_STEPS 16U
 
 struct distinct_value {
 	struct named named;
@@ -17,7 +18,8 @@ struct distinct_value {
 };
 
 static const char *const reducer_names[] = {"count", "count_distinct", "sum",
-    "min", "max", "avg", "tolist", "first_value", NULL};
+    "min", "max", "avg", "tolist", "first_value", "count_distinctish", "stddev",
+    "quantile", "random_sample", NULL};
 
 /* Returns the name that Redis gives a reducer without AS. */
 static struct slice
@@ -52,6 +54,14 @@ reducer_parse(struct row *row, struct arguments *args)
 	    reducer.kind == REDUCE_FIRST_VALUE && arguments_accept(&list, "BY");
 	if (reducer.has_by)
 		reducer.by = sort_key_parse(row, &list);
+	if (reducer.kind == REDUCE_QUANTILE)
+		reducer.quantile = arguments_take_number(&list, "QUANTILE");
+	if (reducer.quantile < 0 || reducer.quantile > 1)
+		arguments_fail(args, "Percentage must be between 0.0 and 1.0");
+	if (reducer.kind == REDUCE_RANDOM_SAMPLE)
+		reducer.sample_size = arguments_take_count(
+		    &list, "RANDOM_SAMPLE", 0, REDUCER_SAMPLE_MAX);
+	reducer.rng = rng_seeded(clock_monotonic_ns(row->query->budget->clock));
 	arguments_refuse(&list, NULL);
 	return reducer;
 }
@@ -85,20 +95,34 @@ add_number(enum reducer_kind kind, struct reduction *reduction, double number)
 
 static void
 add_distinct(struct reducer *reducer, struct reduction *reduction,
-    unsigned group, struct query_budget *budget)
+    unsigned group, struct row_value input, struct query_budget *budget)
 {
-	struct slice bytes = buffer_slice(&reducer->bytes);
 	struct distinct_value *value;
+	struct slice bytes;
 
+	buffer_clear(&reducer->bytes, SIZE_MAX);
+	row_value_append_identity(&reducer->bytes, input);
+	bytes = buffer_slice(&reducer->bytes);
 	if (name_table_find(&reducer->distinct, group, bytes) != NULL ||
 	    !budget_charge(
-		budget, sizeof(*value) + bytes.size + DISTINCT_OVERHEAD_BYTES))
+		budget, sizeof(*value) + bytes.size + VALUE_OVERHEAD_BYTES))
 		return;
 	value =
 	    name_table_add(&reducer->distinct, group, bytes, sizeof(*value));
 	value->next = reduction->values;
 	reduction->values = value;
 	reduction->count++;
+}
+
+static void
+replace_kept(
+    struct kept_value *kept, struct slice bytes, struct query_budget *budget)
+{
+	budget_refund(budget, kept->size);
+	mem_free(kept->bytes);
+	(void)budget_charge(budget, bytes.size);
+	*kept =
+	    (struct kept_value){mem_dup(bytes.data, bytes.size), bytes.size};
 }
 
 static struct slice
@@ -109,73 +133,222 @@ skip_value(struct slice bytes)
 }
 
 static void
-keep_first(struct reduction *reduction, struct slice bytes,
-    struct query_budget *budget)
+add_first(struct reducer *reducer, struct reduction *reduction,
+    struct row_value value, struct row *row)
 {
-	if (reduction->count++ > 0 &&
-	    slice_compare(skip_value(bytes),
-		skip_value(slice_of(reduction->first, reduction->first_size))) >
-		0)
+	struct kept_value *first = &reduction->first;
+	struct buffer *bytes = &reducer->bytes;
+
+	buffer_clear(bytes, SIZE_MAX);
+	row_value_append(bytes, value);
+	row_append_order(row, &reducer->by, reducer->has_by, bytes);
+	if (reduction->count++ == 0 ||
+	    slice_compare(skip_value(buffer_slice(bytes)),
+		skip_value(slice_of(first->bytes, first->size))) <= 0)
+		replace_kept(first, buffer_slice(bytes), row->query->budget);
+}
+
+/* Reservoir sampling. */
+static void
+add_to_sample(struct reducer *reducer, struct reduction *reduction,
+    struct row_value value, struct query_budget *budget)
+{
+	uint64_t place = reduction->count++;
+
+	if (place < reducer->sample_size) {
+		(void)budget_charge(budget, VALUE_OVERHEAD_BYTES);
+		reduction->sample = array_grow(
+		    reduction->sample, place, sizeof(*reduction->sample));
+		reduction->sample[place] = (struct kept_value){0};
+	} else {
+		place = rng_below(&reducer->rng, reduction->count);
+	}
+	if (place >= reducer->sample_size)
 		return;
-	budget_refund(budget, reduction->first_size);
-	mem_free(reduction->first);
-	(void)budget_charge(budget, bytes.size);
-	reduction->first = mem_dup(bytes.data, bytes.size);
-	reduction->first_size = bytes.size;
+	buffer_clear(&reducer->bytes, SIZE_MAX);
+	row_value_append(&reducer->bytes, value);
+	replace_kept(
+	    &reduction->sample[place], buffer_slice(&reducer->bytes), budget);
+}
+
+/* Welford's method, which large numbers that are close do not upset. */
+static void
+add_to_deviation(struct reduction *reduction, double number)
+{
+	double distance = number - reduction->mean;
+
+	reduction->mean += distance / (double)++reduction->count;
+	reduction->squares += distance * (number - reduction->mean);
+}
+
+static void
+add_to_quantile(
+    struct reduction *reduction, double number, struct query_budget *budget)
+{
+	/* The array doubles. */
+	if (isnan(number) ||
+	    !budget_charge(budget,
+		reduction->count == 0 ? VALUE_OVERHEAD_BYTES
+				      : 2 * sizeof(number)))
+		return;
+	reduction->numbers =
+	    array_grow(reduction->numbers, reduction->count, sizeof(number));
+	reduction->numbers[reduction->count++] = number;
+}
+
+static void
+add_element(struct reducer *reducer, struct reduction *reduction,
+    unsigned group, struct row_value element, struct query_budget *budget)
+{
+	double number;
+
+	if (reducer->kind == REDUCE_TOLIST)
+		add_distinct(reducer, reduction, group, element, budget);
+	else if (reducer->kind == REDUCE_RANDOM_SAMPLE)
+		add_to_sample(reducer, reduction, element, budget);
+	else if (!row_value_to_number(&element, &number))
+		return;
+	else if (reducer->kind == REDUCE_STDDEV)
+		add_to_deviation(reduction, number);
+	else
+		add_to_quantile(reduction, number, budget);
 }
 
 void
 reduction_add(struct reducer *reducer, struct reduction *reduction,
     unsigned group, struct row *row)
 {
-	enum reducer_kind kind = reducer->kind;
-	struct row_value value;
+	struct query_budget *budget = row->query->budget;
+	struct row_value value = reducer->kind != REDUCE_COUNT
+	    ? row_get(row, reducer->input)
+	    : row_value_missing();
+	struct row_value element;
 	double number;
 
-	if (kind == REDUCE_COUNT) {
+	switch (reducer->kind) {
+	case REDUCE_COUNT:
 		reduction->count++;
-		return;
-	}
-	value = row_get(row, reducer->input);
-	if (value.kind == ROW_MISSING && kind != REDUCE_FIRST_VALUE)
-		return;
-	buffer_clear(&reducer->bytes, SIZE_MAX);
-	if (kind == REDUCE_COUNT_DISTINCT || kind == REDUCE_TOLIST) {
-		row_value_append_identity(&reducer->bytes, value);
-		add_distinct(reducer, reduction, group, row->query->budget);
-	} else if (kind == REDUCE_FIRST_VALUE) {
-		row_value_append(&reducer->bytes, value);
-		row_append_order(
-		    row, &reducer->by, reducer->has_by, &reducer->bytes);
-		keep_first(reduction, buffer_slice(&reducer->bytes),
-		    row->query->budget);
-	} else if (row_value_to_number(&value, &number)) {
-		add_number(kind, reduction, number);
+		break;
+	case REDUCE_COUNT_DISTINCT:
+	case REDUCE_COUNT_DISTINCTISH:
+		if (value.kind != ROW_MISSING)
+			add_distinct(reducer, reduction, group, value, budget);
+		break;
+	case REDUCE_SUM:
+	case REDUCE_MIN:
+	case REDUCE_MAX:
+	case REDUCE_AVG:
+		if (row_value_to_number(&value, &number))
+			add_number(reducer->kind, reduction, number);
+		break;
+	case REDUCE_FIRST_VALUE:
+		add_first(reducer, reduction, value, row);
+		break;
+	case REDUCE_TOLIST:
+	case REDUCE_STDDEV:
+	case REDUCE_QUANTILE:
+	case REDUCE_RANDOM_SAMPLE:
+		while (row_value_take_element(&value, &element) &&
+		    budget_spend(budget, ELEMENT_STEPS))
+			add_element(reducer, reduction, group, element, budget);
+		break;
 	}
 }
 
+/* Numbers come first, and texts by their encoding. */
+static int
+compare_encoded(const void *a, const void *b)
+{
+	struct slice encoded[] = {
+	    *(const struct slice *)a, *(const struct slice *)b};
+	struct row_value x = row_value_take(&encoded[0]);
+	struct row_value y = row_value_take(&encoded[1]);
+
+	if (x.kind != ROW_NUMBER || y.kind != ROW_NUMBER)
+		return query_compare_keys(a, b);
+	return number_to_order(x.number) < number_to_order(y.number) ? -1 : 1;
+}
+
 static struct row_value
-make_list(
-    struct reducer *reducer, const struct reduction *reduction, struct row *row)
+list_distinct(const struct reduction *reduction, struct scope *scope)
 {
 	struct slice *sorted =
 	    mem_new_array(reduction->count + 1, sizeof(*sorted));
+	struct buffer list = {0};
 	size_t count = 0;
 
 	for (const struct distinct_value *value = reduction->values;
 	     value != NULL; value = value->next)
 		sorted[count++] = value->named.name;
-	qsort(sorted, count, sizeof(*sorted), query_compare_keys);
-	buffer_clear(&reducer->bytes, SIZE_MAX);
-	resp_write_array(&reducer->bytes, count);
-	for (size_t i = 0; i < count; i++) {
-		struct row_value value = row_value_take(&sorted[i]);
-
-		row_value_write(&reducer->bytes, &value);
-	}
+	qsort(sorted, count, sizeof(*sorted), compare_encoded);
+	for (size_t i = 0; i < count; i++)
+		scope_append(scope, &list, sorted[i]);
 	mem_free(sorted);
-	return (struct row_value){.kind = ROW_LIST,
-	    .text = row_keep(row, buffer_slice(&reducer->bytes))};
+	return row_value_of_list(scope_finish(scope, &list));
+}
+
+static uint64_t
+sample_count(const struct reducer *reducer, const struct reduction *reduction)
+{
+	return u64_min(reduction->count, reducer->sample_size);
+}
+
+static struct row_value
+list_sample(const struct reducer *reducer, const struct reduction *reduction,
+    struct scope *scope)
+{
+	struct buffer list = {0};
+
+	for (uint64_t i = 0; i < sample_count(reducer, reduction); i++)
+		scope_append(scope, &list,
+		    slice_of(
+			reduction->sample[i].bytes, reduction->sample[i].size));
+	return row_value_of_list(scope_finish(scope, &list));
+}
+
+static void
+swap_numbers(double *a, double *b)
+{
+	double kept = *a;
+
+	*a = *b;
+	*b = kept;
+}
+
+/* Quickselect, of the least number that this share of them does not exceed. */
+static double
+find_quantile(struct reducer *reducer, const struct reduction *reduction,
+    struct query_budget *budget)
+{
+	double rank = ceil(reducer->quantile * (double)reduction->count);
+	size_t wanted = (size_t)fmax(rank, 1) - 1;
+	double *numbers = reduction->numbers;
+	size_t end = reduction->count;
+	size_t start = 0;
+
+	while (end - start > 1 && budget_spend(budget, end - start)) {
+		double pivot =
+		    numbers[start + rng_below(&reducer->rng, end - start)];
+		size_t less_end = start;
+		size_t greater_start = end;
+
+		for (size_t i = start; i < greater_start;)
+			if (numbers[i] < pivot)
+				swap_numbers(
+				    &numbers[i++], &numbers[less_end++]);
+			else if (numbers[i] > pivot)
+				swap_numbers(
+				    &numbers[i], &numbers[--greater_start]);
+			else
+				i++;
+		if (wanted < less_end)
+			end = less_end;
+		else if (wanted >= greater_start)
+			start = greater_start;
+		else
+			break;
+	}
+	return numbers[wanted];
 }
 
 struct row_value
@@ -185,15 +358,24 @@ reduction_result(
 	enum reducer_kind kind = reducer->kind;
 	double count = (double)reduction->count;
 
-	if (kind == REDUCE_COUNT || kind == REDUCE_COUNT_DISTINCT)
+	if (kind == REDUCE_COUNT || kind == REDUCE_COUNT_DISTINCT ||
+	    kind == REDUCE_COUNT_DISTINCTISH)
 		return row_value_of_number(count);
 	if (kind == REDUCE_TOLIST)
-		return make_list(reducer, reduction, row);
+		return list_distinct(reduction, &row->scope);
+	if (kind == REDUCE_RANDOM_SAMPLE)
+		return list_sample(reducer, reduction, &row->scope);
+	if (kind == REDUCE_STDDEV)
+		return row_value_of_number(
+		    count > 1 ? sqrt(reduction->squares / (count - 1)) : 0);
 	if (count == 0 && kind != REDUCE_SUM)
 		return row_value_missing();
 	if (kind == REDUCE_FIRST_VALUE)
-		return row_value_take(
-		    &(struct slice){reduction->first, reduction->first_size});
+		return row_value_take(&(struct slice){
+		    reduction->first.bytes, reduction->first.size});
+	if (kind == REDUCE_QUANTILE)
+		return row_value_of_number(
+		    find_quantile(reducer, reduction, row->query->budget));
 	return row_value_of_number((reduction->number + reduction->correction) /
 	    (kind == REDUCE_AVG ? count : 1));
 }
@@ -202,5 +384,12 @@ void
 reduction_deinit(const struct reducer *reducer, struct reduction *reduction)
 {
 	if (reducer->kind == REDUCE_FIRST_VALUE)
-		mem_free(reduction->first);
+		mem_free(reduction->first.bytes);
+	if (reducer->kind == REDUCE_QUANTILE)
+		mem_free(reduction->numbers);
+	if (reducer->kind != REDUCE_RANDOM_SAMPLE)
+		return;
+	for (uint64_t i = 0; i < sample_count(reducer, reduction); i++)
+		mem_free(reduction->sample[i].bytes);
+	mem_free(reduction->sample);
 }

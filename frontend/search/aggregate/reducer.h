@@ -2,13 +2,17 @@
  * reducer - one REDUCE of a GROUPBY.
  *
  * Its result does not depend on the order in which the rows arrive, apart from
- * the last bit of a sum. Only FIRST_VALUE does not skip missing values.
+ * a sample, and the last bits of a sum or a deviation. Missing values are
+ * skipped, except by FIRST_VALUE.
  */
 #ifndef FRONTEND_SEARCH_AGGREGATE_REDUCER_H
 #define FRONTEND_SEARCH_AGGREGATE_REDUCER_H
 
+#include "common/base/rng.h"
 #include "common/codec/name_table.h"
 #include "frontend/search/aggregate/row.h"
+
+#define REDUCER_SAMPLE_MAX 1000U
 
 enum reducer_kind {
 	REDUCE_COUNT,
@@ -19,6 +23,10 @@ enum reducer_kind {
 	REDUCE_AVG,
 	REDUCE_TOLIST,
 	REDUCE_FIRST_VALUE,
+	REDUCE_COUNT_DISTINCTISH, /* exact, too */
+	REDUCE_STDDEV,
+	REDUCE_QUANTILE,
+	REDUCE_RANDOM_SAMPLE,
 };
 
 struct reducer {
@@ -27,8 +35,17 @@ struct reducer {
 	unsigned input;
 	struct sort_key by; /* of FIRST_VALUE */
 	bool has_by;
+	double quantile;
+	uint64_t sample_size;
+	struct rng rng;
 	struct name_table distinct; /* each group has a space */
 	struct buffer bytes;
+};
+
+/* A value that row_value_append() has encoded. */
+struct kept_value {
+	uint8_t *bytes;
+	size_t size;
 };
 
 /* The state of a reducer in one group. It begins as zeroes. */
@@ -39,11 +56,14 @@ struct reduction {
 			double number;
 			double correction; /* what the sum has rounded off */
 		};
-		struct distinct_value *values;
 		struct {
-			uint8_t *first; /* the value, and then its sort key */
-			size_t first_size;
+			double mean;
+			double squares; /* of the distances from the mean */
 		};
+		double *numbers; /* of QUANTILE */
+		struct kept_value *sample;
+		struct distinct_value *values;
+		struct kept_value first; /* followed by its sort key */
 	};
 };
 

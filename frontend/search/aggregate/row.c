@@ -1,12 +1,39 @@
 #include "frontend/search/aggregate/row.h"
 
+#include <math.h>
+
 #include "common/base/array.h"
 #include "common/base/text.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/search/source/field_values.h"
 #include "frontend/search/text/words.h"
 
 #define SCORE_NAME "__score"
+
+static struct row_value
+get_property(struct scope *scope, unsigned slot)
+{
+	return row_get((struct row *)scope, slot);
+}
+
+static bool
+spend_budget(struct scope *scope, size_t steps, size_t bytes)
+{
+	struct row *row = (struct row *)scope;
+
+	row->kept_bytes += bytes;
+	return budget_charge(row->query->budget, bytes) &&
+	    budget_spend(row->query->budget, steps);
+}
+
+void
+row_init(struct row *row, const struct query *query, struct hits *hits)
+{
+	*row = (struct row){.scope = {.get = get_property,
+				.spend = spend_budget,
+				.err = &query->budget->error},
+	    .query = query,
+	    .hits = hits};
+}
 
 void
 row_deinit(struct row *row)
@@ -14,7 +41,7 @@ row_deinit(struct row *row)
 	for (unsigned i = 0; i < row->count; i++)
 		column_deinit(&row->properties[i].column);
 	mem_free(row->properties);
-	arena_deinit(&row->memory);
+	arena_deinit(&row->scope.memory);
 }
 
 static struct property *
@@ -84,6 +111,25 @@ row_refer(struct row *row, struct slice name)
 	if (row->is_grouped)
 		refuse_property(row, name);
 	return add_unbound(row, name, name);
+}
+
+static unsigned
+bind_property(void *context, struct slice name)
+{
+	return row_refer(context, name);
+}
+
+const struct expression *
+row_parse_expression(struct row *row, struct slice text)
+{
+	struct query_budget *budget = row->query->budget;
+	size_t before = budget->memory.size_bytes;
+	const struct expression *expression = expression_parse(
+	    text, &budget->memory, bind_property, row, &budget->error);
+
+	(void)budget_charge(budget, budget->memory.size_bytes - before);
+	(void)budget_spend(budget, text.size);
+	return expression;
 }
 
 /* A number that LOAD returns keeps its spelling, which a column lacks. */
@@ -157,37 +203,30 @@ row_clear(struct row *row)
 {
 	for (unsigned i = 0; i < row->count; i++)
 		row->properties[i].value = (struct row_value){0};
-	budget_refund(row->query->budget, row->charged_bytes);
-	row->charged_bytes = 0;
-	arena_clear(&row->memory);
+	row_refund_copies(row);
+	budget_refund(row->query->budget, row->kept_bytes);
+	row->kept_bytes = 0;
+	arena_clear(&row->scope.memory);
 	(void)budget_spend(
 	    row->query->budget, BUDGET_LOOKUP_STEPS + row->count);
 }
 
-struct slice
-row_keep(struct row *row, struct slice text)
+void
+row_refund_copies(struct row *row)
 {
-	row->charged_bytes += text.size;
-	return budget_charge(row->query->budget, text.size)
-	    ? arena_dup(&row->memory, text)
-	    : SLICE_EMPTY;
+	budget_refund(row->query->budget, row->lent_bytes);
+	row->lent_bytes = 0;
 }
 
 static struct row_value
 load_from_store(struct row *row, const struct property *property)
 {
-	struct row_value value = {.kind = ROW_TEXT};
-	enum loaded loaded = snapshot_load(row->hits->snapshot, row->hit.ref,
-	    property->field, false, &value.text);
+	struct slice text = SLICE_EMPTY;
+	enum loaded loaded = snapshot_load(
+	    row->hits->snapshot, row->hit.ref, property->field, false, &text);
 
-	if (loaded == LOADED_NOTHING)
-		return row_value_missing();
-	value.text = row_keep(row, value.text);
-	if ((loaded == LOADED_NUMBER ||
-		property->field->type == FIELD_NUMERIC) &&
-	    row_value_to_number(&value, &value.number))
-		value.kind = ROW_NUMBER;
-	return value;
+	return row_value_of_field(
+	    property->field, loaded, scope_keep(&row->scope, text));
 }
 
 static struct row_value
@@ -210,7 +249,7 @@ load_field(struct row *row, struct property *property)
 	if (column->kind == SEGMENT_TEXT_COLUMN &&
 	    column_get_cell(column, segment, doc, &cell, err) &&
 	    cell.is_loaded_form && !cell.is_cut)
-		return row_value_of_text(row_keep(row, cell.text));
+		return row_value_of_text(scope_keep(&row->scope, cell.text));
 	return load_from_store(row, property);
 }
 
@@ -220,7 +259,7 @@ fold(struct row *row, struct row_value value)
 	struct buffer folded = {0};
 
 	words_fold(value.text, &folded);
-	value.text = row_keep(row, buffer_slice(&folded));
+	value.text = scope_keep(&row->scope, buffer_slice(&folded));
 	buffer_deinit(&folded);
 	return value;
 }
@@ -235,8 +274,8 @@ load(struct row *row, struct property *property)
 		    ? fold(row, load_field(row, property))
 		    : load_field(row, property);
 	if (property->origin == PROPERTY_KEY)
-		return row_value_of_text(row_keep(
-		    row, snapshot_key(row->hits->snapshot, row->hit.ref)));
+		return row_value_of_text(scope_keep(&row->scope,
+		    snapshot_key(row->hits->snapshot, row->hit.ref)));
 	if (property->origin == PROPERTY_SCORE)
 		return row_value_of_number(hits_score(row->hits, &row->hit));
 	if (property->origin == PROPERTY_DISTANCE &&
@@ -253,12 +292,53 @@ row_get(struct row *row, unsigned slot)
 	if (property->value.kind == ROW_UNLOADED)
 		property->value = load(row, property);
 	/* The caller may copy the value, and do so for thousands of keys. */
-	row->charged_bytes += property->value.text.size;
+	row->lent_bytes += property->value.text.size;
 	return budget_charge(row->query->budget, property->value.text.size) &&
 		budget_spend(
 		    row->query->budget, 1 + property->value.text.size / 16)
 	    ? property->value
 	    : row_value_missing();
+}
+
+/* Two zeroes end a text, so a zero within it is followed by a one. */
+static void
+append_sortable(struct buffer *out, const struct row_value *value)
+{
+	/* The sign of NaN depends on the processor. */
+	uint64_t order = htobe64(
+	    number_to_order(isnan(value->number) ? NAN : value->number));
+
+	if (value->kind == ROW_NUMBER) {
+		buffer_append(out, &order, sizeof(order));
+		return;
+	}
+	for (size_t i = 0; i < value->text.size; i++) {
+		buffer_append_byte(out, value->text.data[i]);
+		if (value->text.data[i] == 0)
+			buffer_append_byte(out, 1);
+	}
+	buffer_append(out, "\0", 2);
+}
+
+/* A missing value is last in both directions. Lists sort by their elements. */
+static void
+append_order(struct buffer *out, struct row_value value, bool is_descending)
+{
+	size_t start = buffer_size(out) + 1;
+	struct row_value element;
+
+	buffer_append_byte(out, (uint8_t)value.kind);
+	if (value.kind != ROW_LIST) {
+		append_sortable(out, &value);
+	} else {
+		while (row_value_take_element(&value, &element)) {
+			buffer_append_byte(out, (uint8_t)element.kind);
+			append_sortable(out, &element);
+		}
+		buffer_append_byte(out, 0);
+	}
+	for (size_t i = out->start + start; is_descending && i < out->end; i++)
+		out->data[i] = (uint8_t)~out->data[i];
 }
 
 void
@@ -280,7 +360,7 @@ row_append_order(struct row *row, const struct sort_key *keys, size_t count,
 			words_fold(value.text, &folded);
 			value.text = buffer_slice(&folded);
 		}
-		row_value_append_order(out, value, keys[i].is_descending);
+		append_order(out, value, keys[i].is_descending);
 	}
 	buffer_append(out, position, sizeof(position));
 	buffer_deinit(&folded);
@@ -309,6 +389,31 @@ get_shown(struct row *row, unsigned slot)
 	    : row_value_missing();
 }
 
+/* Writes RESP2, from which RESP3 differs only in its null. */
+static void
+write_value(struct search_reply *reply, struct row_value value)
+{
+	char memory[FIELD_NUMBER_BYTES];
+	struct row_value element;
+	size_t count = 0;
+
+	if (value.kind == ROW_MISSING) {
+		resp_write_null(&reply->bytes, 2);
+	} else if (value.kind != ROW_LIST) {
+		resp_write_bulk(
+		    &reply->bytes, row_value_to_text(&value, memory));
+	} else {
+		for (struct row_value rest = value;
+		     row_value_take_element(&rest, &element);)
+			count++;
+		resp_write_array(&reply->bytes, count);
+		while (row_value_take_element(&value, &element) &&
+		    reply_reserve(reply, element.text.size))
+			resp_write_bulk(
+			    &reply->bytes, row_value_to_text(&element, memory));
+	}
+}
+
 void
 row_write(struct row *row, struct search_reply *reply)
 {
@@ -324,7 +429,7 @@ row_write(struct row *row, struct search_reply *reply)
 			reply, property->name.size + value.text.size))
 			continue;
 		resp_write_bulk(&reply->bytes, property->name);
-		row_value_write(&reply->bytes, &value);
+		write_value(reply, value);
 		reply->pair_count++;
 	}
 	if (row->loads_all && !row->is_grouped)

@@ -7,8 +7,9 @@
 #ifndef FRONTEND_SEARCH_AGGREGATE_ROW_H
 #define FRONTEND_SEARCH_AGGREGATE_ROW_H
 
-#include "frontend/search/aggregate/row_value.h"
+#include "frontend/search/evaluate/evaluator.h"
 #include "frontend/search/match/hits.h"
+#include "frontend/search/reply/search_reply.h"
 
 #define PROPERTIES_MAX 2048U
 
@@ -41,8 +42,8 @@ struct row_position {
 	uint64_t sequence;
 };
 
-/* The owner sets the query and the hits, and zeroes the rest. */
 struct row {
+	struct scope scope; /* its memory lasts until row_clear() */
 	const struct query *query;
 	struct hits *hits;
 	struct property *properties;
@@ -52,8 +53,8 @@ struct row {
 	/* The current row: */
 	struct hit hit;
 	struct row_position position;
-	struct arena memory;
-	size_t charged_bytes;
+	size_t kept_bytes;
+	size_t lent_bytes; /* of the results of row_get() */
 };
 
 struct sort_key {
@@ -61,6 +62,7 @@ struct sort_key {
 	bool is_descending;
 };
 
+void row_init(struct row *row, const struct query *query, struct hits *hits);
 void row_deinit(struct row *row);
 
 /* While the command is parsed. A failure is in the budget. */
@@ -74,6 +76,9 @@ void row_load(struct row *row, struct slice identifier, struct slice name);
 /* Returns the slot of a property, which may be a field that is not loaded. */
 unsigned row_refer(struct row *row, struct slice name);
 
+const struct expression *
+row_parse_expression(struct row *row, struct slice text);
+
 /*
  * Finds the origins, once the query is parsed. Returns true if one is the
  * score.
@@ -85,10 +90,9 @@ bool row_bind(struct row *row, bool adds_scores);
 /* Begins the next row, and frees the texts of the last. */
 void row_clear(struct row *row);
 
-/* Copies a text, until row_clear(). */
-struct slice row_keep(struct row *row, struct slice text);
-
+/* Charges for a copy, until row_refund_copies() or row_clear(). */
 struct row_value row_get(struct row *row, unsigned slot);
+void row_refund_copies(struct row *row);
 
 /* Appends bytes that sort the row by these keys, and then by its position. */
 void row_append_order(struct row *row, const struct sort_key *keys,

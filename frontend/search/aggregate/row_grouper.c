@@ -6,6 +6,13 @@
 /* Of a name table's arrays, and of malloc(). */
 #define GROUP_OVERHEAD_BYTES 48U
 
+struct group_key {
+	unsigned slot;
+	/* In the current row: */
+	struct row_value element;
+	struct row_value later_elements;
+};
+
 struct row_group {
 	struct named named; /* by the values of its keys */
 	struct row_position first;
@@ -24,8 +31,12 @@ compare_positions(struct row_position a, struct row_position b)
 static int
 compare_groups(const void *a, const void *b, void *context)
 {
-	return compare_positions((*(struct row_group *const *)a)->first,
-	    (*(struct row_group *const *)b)->first);
+	const struct row_group *x = *(struct row_group *const *)a;
+	const struct row_group *y = *(struct row_group *const *)b;
+	int order = compare_positions(x->first, y->first);
+
+	/* The elements of one row's list begin several groups. */
+	return order != 0 ? order : slice_compare(x->named.name, y->named.name);
 }
 
 /* Clients read rows by position, so the keys come first, in their order. */
@@ -37,7 +48,7 @@ define_columns(struct row_grouper *grouper, struct row *row)
 		row->properties[i].is_visible = false;
 	grouper->first_column = row->count;
 	for (size_t i = 0; i < grouper->key_count; i++) {
-		struct property key = row->properties[grouper->keys[i]];
+		struct property key = row->properties[grouper->keys[i].slot];
 		unsigned slot = row_define(row, key.name);
 
 		key.is_visible = true;
@@ -62,7 +73,7 @@ row_grouper_parse(
 	    .compare = compare_groups};
 	grouper->keys = budget_new(budget, list.count * sizeof(*grouper->keys));
 	while (arguments_remain(&list))
-		grouper->keys[grouper->key_count++] =
+		grouper->keys[grouper->key_count++].slot =
 		    row_refer(row, property_take_name(&list, "GROUPBY"));
 	while (grouper->reducer_count <= PROPERTIES_MAX &&
 	    arguments_accept(args, "REDUCE")) {
@@ -110,15 +121,44 @@ find_group(struct row_grouper *grouper, struct row *row)
 	return group;
 }
 
+/* An empty list counts as missing. */
+static void
+rewind_key(struct group_key *key, struct row *row)
+{
+	key->later_elements = row_get(row, key->slot);
+	(void)row_value_take_element(&key->later_elements, &key->element);
+}
+
+/* Returns false after the last combination of the keys' elements. */
+static bool
+advance_keys(struct row_grouper *grouper, struct row *row)
+{
+	size_t i = grouper->key_count;
+
+	do {
+		if (i-- == 0)
+			return false;
+	} while (!row_value_take_element(
+	    &grouper->keys[i].later_elements, &grouper->keys[i].element));
+	while (++i < grouper->key_count)
+		rewind_key(&grouper->keys[i], row);
+	return true;
+}
+
 void
 row_grouper_add(struct row_grouper *grouper, struct row *row)
 {
 	struct row_group *group;
 
 	buffer_clear(&grouper->bytes, SIZE_MAX);
-	for (size_t i = 0; i < grouper->key_count; i++)
+	for (size_t i = 0; i < grouper->key_count; i++) {
+		if (!grouper->is_expanding)
+			rewind_key(&grouper->keys[i], row);
 		row_value_append_identity(
-		    &grouper->bytes, row_get(row, grouper->keys[i]));
+		    &grouper->bytes, grouper->keys[i].element);
+	}
+	(void)budget_spend(row->query->budget,
+	    grouper->reducer_count + buffer_size(&grouper->bytes) / 16);
 	group = find_group(grouper, row);
 	if (compare_positions(row->position, group->first) <= 0) {
 		group->first = row->position;
@@ -127,6 +167,8 @@ row_grouper_add(struct row_grouper *grouper, struct row *row)
 	for (size_t i = 0; i < grouper->reducer_count; i++)
 		reduction_add(&grouper->reducers[i], &group->reductions[i],
 		    group->named.place, row);
+	row_refund_copies(row);
+	grouper->is_expanding = advance_keys(grouper, row);
 }
 
 bool

@@ -1,11 +1,16 @@
-/* row_grouper - GROUPBY. The groups come in the order of their first rows. */
+/*
+ * row_grouper - GROUPBY. The groups come in the order of their first rows.
+ *
+ * A row whose keys are lists counts once for each combination of elements.
+ */
 #ifndef FRONTEND_SEARCH_AGGREGATE_ROW_GROUPER_H
 #define FRONTEND_SEARCH_AGGREGATE_ROW_GROUPER_H
 
 #include "frontend/search/aggregate/reducer.h"
 
 struct row_grouper {
-	unsigned *keys; /* slots */
+	bool is_expanding; /* row_grouper_add() must get the same row again */
+	struct group_key *keys;
 	size_t key_count;
 	struct reducer *reducers;
 	size_t reducer_count;

@@ -58,7 +58,7 @@ void cursor_rows_add(
     struct cursor_rows *rows, struct search_command *command, struct slice row);
 void cursor_rows_deinit(struct cursor_rows *rows);
 
-/* Moves the rows to a new cursor, if there are any, and adds its ID to the reply. */
+/* Moves the rows, if any, to a new cursor, and adds its ID to the reply. */
 void cursors_open(struct search_command *command, struct cursor_rows *rows,
     uint64_t total, const struct cursor_options *options);
 

@@ -210,7 +210,7 @@ write_content(struct search_command *command, const struct hit *hit)
 	reply_begin_map(reply);
 	for (const struct output *output = search->outputs; output != NULL;
 	     output = output->next) {
-		char memory[REPLY_NUMBER_BYTES];
+		char memory[FIELD_NUMBER_BYTES];
 		struct slice value;
 		double distance;
 
@@ -218,7 +218,7 @@ write_content(struct search_command *command, const struct hit *hit)
 		    hits_measure(
 			&search->hits, hit, output->distance, &distance))
 			reply_add_pair(reply, output->name,
-			    reply_format_number(distance, memory));
+			    field_format_number(distance, memory));
 		else if (output->field != NULL &&
 		    snapshot_load(&command->snapshot, hit->ref, output->field,
 			query_loads_arrays(&command->query),

@@ -1,11 +1,7 @@
 #include "frontend/search/reply/search_reply.h"
 
-#include <math.h>
-#include <stdio.h>
-
 #include "common/base/arithmetic.h"
 #include "common/base/text.h"
-#include "common/codec/decimal.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/search/schema/search_message.h"
 
@@ -43,17 +39,6 @@ reply_resolve_field(const struct query *query, struct slice identifier)
 		    TEXT_SHOWN(identifier, ARGUMENT_SHOWN_BYTES), cause.text);
 	(void)budget_charge(budget, budget->memory.size_bytes - before);
 	return field;
-}
-
-struct slice
-reply_format_number(double number, char text[REPLY_NUMBER_BYTES])
-{
-	if (isnan(number))
-		return slice_of_string("nan");
-	if (fabs(number) < 0x1p63 && number == floor(number))
-		return slice_of(text, decimal_format((int64_t)number, text));
-	return slice_of(
-	    text, (size_t)snprintf(text, REPLY_NUMBER_BYTES, "%.12g", number));
 }
 
 bool

@@ -10,8 +10,6 @@
 
 #include "frontend/search/match/snapshot.h"
 
-#define REPLY_NUMBER_BYTES 32
-
 /* The owner sets the budget and the protocol, and zeroes the rest. */
 struct search_reply {
 	struct query_budget *budget;
@@ -26,9 +24,6 @@ struct search_reply {
 /* A field as RETURN and LOAD name it: by the schema, or as it is stored. */
 const struct index_field *
 reply_resolve_field(const struct query *query, struct slice identifier);
-
-/* Formats an integer with all its digits, and any other number with 12. */
-struct slice reply_format_number(double number, char text[REPLY_NUMBER_BYTES]);
 
 /* Charges what was written, and `more` bytes. Returns false after a failure. */
 bool reply_reserve(struct search_reply *reply, size_t more);

@@ -1,3 +1,3 @@
 $(call library,frontend/search/schema,\
-    arguments.c definition.c search_message.c,\
+    arguments.c definition.c expression.c search_message.c,\
     common/base common/codec common/document,)

@@ -197,17 +197,9 @@ add_number(struct addition *add, struct slice text, bool is_first)
 static const char *
 add_point(struct addition *add, struct slice text)
 {
-	struct slice latitude = words_trim(text);
-	struct slice longitude;
 	struct geo_point point;
 
-	if (!text_cut(&latitude, ',', &longitude)) {
-		latitude = longitude;
-		(void)text_cut(&latitude, ' ', &longitude);
-	}
-	if (!field_parse_number(words_trim(longitude), &point.longitude) ||
-	    !field_parse_number(words_trim(latitude), &point.latitude) ||
-	    !point_is_valid(point))
+	if (!field_parse_point(text, &point) || !point_is_valid(point))
 		return "the value is not a valid longitude,latitude";
 	segment_add_point(add->segment, add->field->number, point);
 	return count_value(add, 0);

@@ -1,9 +1,14 @@
 #include "frontend/search/source/field_values.h"
 
+#include <math.h>
+#include <stdio.h>
+
+#include "common/base/text.h"
 #include "common/codec/decimal.h"
 #include "common/codec/real.h"
 #include "common/document/document_select.h"
 #include "common/document/document_value.h"
+#include "frontend/search/text/words.h"
 #include "frontend/search/vector/vector_value.h"
 
 /* A path may cost a few passes for each level of a typical document. */
@@ -210,4 +215,29 @@ field_parse_number(struct slice text, double *out)
 		return real_parse(text, out);
 	*out = (double)integer;
 	return true;
+}
+
+struct slice
+field_format_number(double number, char text[FIELD_NUMBER_BYTES])
+{
+	if (isnan(number))
+		return slice_of_string("nan");
+	if (fabs(number) < 0x1p63 && number == floor(number))
+		return slice_of(text, decimal_format((int64_t)number, text));
+	return slice_of(
+	    text, (size_t)snprintf(text, FIELD_NUMBER_BYTES, "%.12g", number));
+}
+
+bool
+field_parse_point(struct slice text, struct geo_point *out)
+{
+	struct slice latitude = words_trim(text);
+	struct slice longitude;
+
+	if (!text_cut(&latitude, ',', &longitude)) {
+		latitude = longitude;
+		(void)text_cut(&latitude, ' ', &longitude);
+	}
+	return field_parse_number(words_trim(longitude), &out->longitude) &&
+	    field_parse_number(words_trim(latitude), &out->latitude);
 }

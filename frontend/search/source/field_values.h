@@ -7,8 +7,11 @@
 #ifndef FRONTEND_SEARCH_SOURCE_FIELD_VALUES_H
 #define FRONTEND_SEARCH_SOURCE_FIELD_VALUES_H
 
+#include "common/codec/geo.h"
 #include "frontend/search/schema/definition.h"
 #include "frontend/search/source/source.h"
+
+#define FIELD_NUMBER_BYTES 32
 
 struct field_value {
 	struct slice text; /* of a JSON string: unescaped */
@@ -43,6 +46,12 @@ enum loaded field_load(struct source *source, const struct index_field *field,
 
 /* Returns false for NaN, and for text that is not a number. */
 bool field_parse_number(struct slice text, double *out);
+
+/* Formats an integer with all its digits, and any other number with 12. */
+struct slice field_format_number(double number, char text[FIELD_NUMBER_BYTES]);
+
+/* Parses `longitude,latitude`, or the two with a blank. Checks no range. */
+bool field_parse_point(struct slice text, struct geo_point *out);
 
 /* Returns true if the field's values sort in lower case. */
 static inline bool

@@ -1,10 +1,14 @@
 """Random pipelines of FT.AGGREGATE, and the rows that they must return."""
 
+import calendar
+import collections
 import json
 import math
 import operator
 import random
+import re
 import statistics
+import time
 from collections.abc import Callable
 from typing import Any
 
@@ -23,6 +27,27 @@ FUNCTIONS = {"abs(%s)": abs, "floor(%s)": math.floor, "ceil(%s)": math.ceil,
              "(1 + %s * 2 - 3 - 1)": lambda value: value * 2 - 3,
              "(floor(abs(%s)) %% 3)": lambda value: int(abs(value)) % 3,
              "sqrt((%s) ^ 2)": abs}
+EARTH_RADIUS_KM = 6372.797560856
+TIME = "1700000000 + @n * 7654321"
+DATE_PARTS: dict[str, Callable[[time.struct_time], int]] = {
+    "minute": lambda date: calendar.timegm((*date[:5], 0)),
+    "hour": lambda date: calendar.timegm((*date[:4], 0, 0)),
+    "day": lambda date: calendar.timegm((*date[:3], 0, 0, 0)),
+    "month": lambda date: calendar.timegm((*date[:2], 1, 0, 0, 0)),
+    "year": lambda date: date.tm_year, "dayofmonth": lambda date: date.tm_mday,
+    "monthofyear": lambda date: date.tm_mon - 1,
+    "dayofweek": lambda date: (date.tm_wday + 1) % 7,
+    "dayofyear": lambda date: date.tm_yday - 1}
+
+
+def seconds_of(row: dict) -> int:
+    return 1700000000 + int(row["n"]) * 7654321
+
+
+def date_of(row: dict) -> time.struct_time:
+    return time.gmtime(seconds_of(row))
+
+
 OPERANDS: dict[str, Callable[[dict], Any]] = {
     "@n": lambda row: row["n"], "2.5": lambda row: 2.5, "-3": lambda row: -3,
     "strlen(@__key)": lambda row: len(row["__key"]),
@@ -31,7 +56,22 @@ OPERANDS: dict[str, Callable[[dict], Any]] = {
     'contains(@kind, "m")': lambda row: row["kind"].count("m"),
     "(upper(@kind) == 'FILM')": lambda row: row["kind"] == "film",
     "(@kind < lower('GAME'))": lambda row: row["kind"] < "game",
-    "floor(log(exp(@n / 8)) + 0.01)": lambda row: row["n"] // 8}
+    "floor(log(exp(@n / 8)) + 0.01)": lambda row: row["n"] // 8,
+    "floor(log2(abs(@n) + 1))":
+        lambda row: int(abs(row["n"]) + 1).bit_length() - 1,
+    "strlen(substr(@__key, @n, 3))":
+        lambda row: len(row["__key"][int(row["n"]):][:3]),
+    "strlen(format('%s%%%s', @n, @kind))":
+        lambda row: len("%d%%%s" % (row["n"], row["kind"])),
+    "floor(geodistance(@n, 0, '0,0') / 1000)":
+        lambda row: int(abs(math.radians(row["n"])) * EARTH_RADIUS_KM),
+    "(timefmt(%s, '%%j') + 0)" % TIME: lambda row: date_of(row).tm_yday,
+    "(parsetime(timefmt(%s), '%%FT%%TZ') %% 1000)" % TIME:
+        lambda row: seconds_of(row) % 1000,
+    **{"(%s(%s) %% 9973)" % (name, TIME):
+       lambda row, part=part: part(date_of(row)) % 9973
+       for name, part in DATE_PARTS.items()}}
+SAMPLE_SIZE = 4
 
 
 def of_numbers(reduce: Callable[[list], Any]) -> Callable[[list[dict]], Any]:
@@ -44,6 +84,13 @@ REDUCERS: dict[tuple, Callable[[list[dict]], Any]] = {
     ("TOLIST", 1, "@n"): of_numbers(set),
     ("AVG", 1, "@n"): of_numbers(statistics.fmean),
     ("COUNT_DISTINCT", 1, "@n"): of_numbers(lambda values: len(set(values))),
+    ("COUNT_DISTINCTISH", 1, "@kind"):
+        lambda rows: len({row["kind"] for row in rows} - {None}),
+    ("STDDEV", 1, "@n"): of_numbers(
+        lambda values: statistics.stdev(values) if values[1:] else 0),
+    ("QUANTILE", 2, "@n", 0.75): of_numbers(
+        lambda values: sorted(values)[math.ceil(len(values) * 0.75) - 1]),
+    ("RANDOM_SAMPLE", 2, "@n", SAMPLE_SIZE): of_numbers(collections.Counter),
     ("FIRST_VALUE", 4, "@n", "BY", "@n", "DESC"): of_numbers(max),
     ("FIRST_VALUE", 3, "@title", "BY", "@__key"):
         lambda rows: min(rows, key=operator.itemgetter("__key"))["title"]}
@@ -78,6 +125,9 @@ def is_same_value(expected: Any, found: Any) -> bool:
         return expected is found
     if isinstance(expected, str):
         return expected == found.decode()
+    if isinstance(expected, collections.Counter):
+        return collections.Counter(map(float, found)) <= expected and \
+            len(found) == min(expected.total(), SAMPLE_SIZE)
     if isinstance(expected, set):
         return sorted(expected) == sorted(map(float, found))
     return math.isclose(expected, float(found), rel_tol=1e-10)
@@ -109,6 +159,9 @@ class Pipeline:
         if chance.random() < 0.5:
             if self.folds_title:
                 columns.append("title")
+            if chance.random() < 0.3:
+                self.split_key("part")
+                columns.append("part")
             self.group(columns)
             self.sort(columns)
         else:
@@ -135,6 +188,13 @@ class Pipeline:
             row[name] = evaluate(row)
         if self.chance.random() < 0.4:
             self.filter(*random_expression(self.chance, 1))
+
+    def split_key(self, name: str) -> None:
+        """Only a GROUPBY of this list may follow."""
+        self.words += ["APPLY", "split(@__key, ':1', 'd')", "AS", name]
+        self.rows = [{**row, name: part.strip("d")} for row in self.rows
+                     for part in re.split("[:1]", row["__key"])
+                     if part.strip("d")]
 
     def group(self, columns: list[str]) -> None:
         self.require("n")

@@ -1,18 +1,18 @@
 /*
- * row_value - a value in a row of FT.AGGREGATE.
+ * row_value - a value in an expression, or in a row of FT.AGGREGATE.
  *
  * Ownership  The text is borrowed.
  */
-#ifndef FRONTEND_SEARCH_AGGREGATE_ROW_VALUE_H
-#define FRONTEND_SEARCH_AGGREGATE_ROW_VALUE_H
+#ifndef FRONTEND_SEARCH_EVALUATE_ROW_VALUE_H
+#define FRONTEND_SEARCH_EVALUATE_ROW_VALUE_H
 
-#include "frontend/search/reply/search_reply.h"
+#include "frontend/search/source/field_values.h"
 
 enum row_value_kind {
 	ROW_UNLOADED, /* not read from the document yet */
 	ROW_NUMBER,
 	ROW_TEXT,
-	ROW_LIST, /* of TOLIST; the text is an array in the Redis protocol */
+	ROW_LIST, /* the text has its elements, encoded; none is a list */
 	ROW_MISSING,
 };
 
@@ -35,18 +35,34 @@ row_value_of_text(struct slice text)
 }
 
 static inline struct row_value
+row_value_of_list(struct slice elements)
+{
+	return (struct row_value){.kind = ROW_LIST, .text = elements};
+}
+
+static inline struct row_value
 row_value_missing(void)
 {
 	return (struct row_value){.kind = ROW_MISSING};
 }
 
+/* Returns the value of what field_load() has found. */
+struct row_value row_value_of_field(
+    const struct index_field *field, enum loaded loaded, struct slice text);
+
 /* Returns false unless the value is a number, or a text that spells one. */
 bool row_value_to_number(const struct row_value *value, double *out);
 
 struct slice row_value_to_text(
-    const struct row_value *value, char memory[REPLY_NUMBER_BYTES]);
+    const struct row_value *value, char memory[FIELD_NUMBER_BYTES]);
 
 bool row_value_is_true(const struct row_value *value);
+
+/*
+ * Consumes an element of a list. A number or a text is its own only element.
+ * Returns false if none is left.
+ */
+bool row_value_take_element(struct row_value *rest, struct row_value *out);
 
 /* Encodes a value, for row_value_take() in the same process. */
 void row_value_append(struct buffer *out, struct row_value value);
@@ -57,12 +73,5 @@ void row_value_append(struct buffer *out, struct row_value value);
 void row_value_append_identity(struct buffer *out, struct row_value value);
 
 struct row_value row_value_take(struct slice *bytes);
-
-/* Appends bytes that sort like the value. A missing value is always last. */
-void row_value_append_order(
-    struct buffer *out, struct row_value value, bool is_descending);
-
-/* Appends the value in RESP2. Only a null differs in RESP3. */
-void row_value_write(struct buffer *out, const struct row_value *value);
 
 #endif
