@@ -10,7 +10,7 @@ $(call library,frontend/search,\
     match/snapshot.c match/term_counts.c match/term_lists.c match/top_list.c \
     match/vector_ranges.c query/parse_ranges.c \
     query/parse_terms.c query/query.c query/query_budget.c \
-    query/query_lexer.c query/query_parser.c reply/search_reply.c \
+    query/query_lexer.c query/query_parser.c reply/search_reply.c reply/sort_key.c \
     segment/doc_set.c segment/entry_map.c segment/segment.c \
     segment/segment_add.c segment/segment_columns.c segment/segment_file.c \
     segment/segment_numbers.c segment/segment_pool.c \

@@ -7,14 +7,16 @@
 #include "frontend/search/match/hits.h"
 #include "frontend/search/query/parse_ranges.h"
 #include "frontend/search/query/query_parser.h"
+#include "frontend/search/reply/sort_key.h"
 
 #define DEFAULT_COUNT 10
 
-/* A value that each result has: a distance, or else a field. */
+/* A value that each result has: a distance, a field, or its key. */
 struct output {
 	struct slice name;
 	const struct query_vector *distance;
 	const struct index_field *field;
+	bool is_key;
 	struct output *next;
 };
 
@@ -22,6 +24,7 @@ struct search {
 	struct query_page page;
 	bool has_content;
 	bool has_scores;
+	bool has_sort_keys;
 	bool has_return;
 	struct arguments returned;
 	bool is_sorted;
@@ -80,8 +83,8 @@ static void
 parse_option(struct search *search, struct query *query, struct arguments *args)
 {
 	static const char *const unsupported[] = {"HIGHLIGHT", "SUMMARIZE",
-	    "PAYLOAD", "WITHPAYLOADS", "WITHSORTKEYS", "EXPLAINSCORE",
-	    "EXPANDER", "GEOFILTER", "NOSTOPWORDS", "FORMAT", NULL};
+	    "PAYLOAD", "WITHPAYLOADS", "EXPLAINSCORE", "EXPANDER", "FORMAT",
+	    NULL};
 
 	if (arguments_accept(args, "LIMIT")) {
 		search->page = query_take_page(args);
@@ -98,12 +101,16 @@ parse_option(struct search *search, struct query *query, struct arguments *args)
 		search->has_content = false;
 	} else if (arguments_accept(args, "WITHSCORES")) {
 		search->has_scores = true;
+	} else if (arguments_accept(args, "WITHSORTKEYS")) {
+		search->has_sort_keys = true;
 	} else if (arguments_accept(args, "INKEYS")) {
 		parse_keys(query, arguments_take_list(args, "INKEYS"));
 	} else if (arguments_accept(args, "INFIELDS")) {
 		parse_fields(query, arguments_take_list(args, "INFIELDS"));
 	} else if (arguments_accept(args, "FILTER")) {
 		add_filter(query, parse_filter(query, args));
+	} else if (arguments_accept(args, "GEOFILTER")) {
+		add_filter(query, parse_geo_filter(query, args));
 	} else if (!query_take_option(query, args)) {
 		arguments_refuse(args, unsupported);
 	}
@@ -152,7 +159,10 @@ add_output(struct search *search, const struct query *query,
 	output = budget_new(query->budget, sizeof(*output));
 	output->name = name;
 	output->distance = query_find_distance(query, identifier);
-	if (output->distance == NULL)
+	output->is_key = output->distance == NULL &&
+	    slice_equal(identifier, slice_of_string("__key")) &&
+	    definition_find_field(query->definition, identifier) == NULL;
+	if (output->distance == NULL && !output->is_key)
 		output->field = reply_resolve_field(query, identifier);
 	*search->last_output = output;
 	search->last_output = &output->next;
@@ -214,7 +224,10 @@ write_content(struct search_command *command, const struct hit *hit)
 		struct slice value;
 		double distance;
 
-		if (output->distance != NULL &&
+		if (output->is_key)
+			reply_add_pair(reply, output->name,
+			    snapshot_key(&command->snapshot, hit->ref));
+		else if (output->distance != NULL &&
 		    hits_measure(
 			&search->hits, hit, output->distance, &distance))
 			reply_add_pair(reply, output->name,
@@ -252,13 +265,19 @@ write_result(struct search_command *command, const struct hit *hit)
 
 	if (protocol == 3)
 		resp_write_map(out, protocol,
-		    2U + search->has_scores + search->has_content);
+		    2U + search->has_scores + search->has_sort_keys +
+			search->has_content);
 	begin_part(command, "id");
 	resp_write_bulk(out, snapshot_key(&command->snapshot, hit->ref));
 	if (search->has_scores) {
 		begin_part(command, "score");
 		resp_write_double(
 		    out, protocol, hits_score(&search->hits, hit));
+	}
+	if (search->has_sort_keys) {
+		begin_part(command, "sortkey");
+		sort_key_write(&command->reply, &command->snapshot,
+		    &search->hits, hit, search->order);
 	}
 	if (search->has_content) {
 		begin_part(command, "extra_attributes");

@@ -8,6 +8,8 @@
 #include "frontend/search/vector/vector_code.h"
 #include "frontend/search/vector/vector_value.h"
 
+#define CIRCLE_NUMBERS 3 /* longitude, latitude and radius */
+
 /* These tune a graph, and mean nothing for a scan. */
 static const char *const vector_hints[] = {"EF_RUNTIME", "EPSILON",
     "HYBRID_POLICY", "BATCH_SIZE", "SHARD_K_RATIO", NULL};
@@ -39,39 +41,50 @@ parse_numbers(struct lexer *lexer, const struct index_field *field)
 	return create_numbers(lexer->query, field, least, most);
 }
 
-static struct query_node *
-parse_circle(struct lexer *lexer, const struct index_field *field)
+/* Returns the text of an error, or NULL. */
+static const char *
+set_circle(struct query *query, struct query_node *node,
+    const double numbers[CIRCLE_NUMBERS], struct slice unit_name)
 {
 	static const char *const units[] = {"m", "km", "mi", "ft", NULL};
 	static const double metres[] = {1, 1000, 1609.34, 0.3048};
+	struct geo_area *circle = budget_new(query->budget, sizeof(*circle));
+	int unit = arguments_find_word(unit_name, units);
+
+	node->circle = circle;
+	if (unit < 0)
+		return "Invalid GeoFilter unit (use m, km, mi or ft)";
+	circle->middle.longitude = numbers[0];
+	circle->middle.latitude = numbers[1];
+	circle->radius = numbers[2] * metres[unit];
+	return point_is_valid(circle->middle) && circle->radius >= 0
+	    ? NULL
+	    : "Invalid GeoFilter longitude, latitude or radius";
+}
+
+static struct query_node *
+parse_circle(struct lexer *lexer, const struct index_field *field)
+{
 	struct query_node *node =
 	    query_node_create(lexer->query, NODE_CIRCLE, NULL);
-	struct geo_area *circle =
-	    budget_new(lexer->query->budget, sizeof(*circle));
-	double *const numbers[] = {&circle->middle.longitude,
-	    &circle->middle.latitude, &circle->radius};
+	double numbers[CIRCLE_NUMBERS];
+	const char *problem;
 	struct slice start;
-	int unit;
 
-	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
-		*numbers[i] = lexer_take_number(lexer);
+	for (size_t i = 0; i < CIRCLE_NUMBERS; i++) {
+		numbers[i] = lexer_take_number(lexer);
 		(void)lexer_accept(lexer, ",");
 	}
 	start = lexer->rest;
-	unit = arguments_find_word(lexer_take_value(lexer), units);
-	if (unit < 0) {
+	node->field = field;
+	problem =
+	    set_circle(lexer->query, node, numbers, lexer_take_value(lexer));
+	if (problem != NULL) {
 		lexer->rest = start;
-		lexer_fail(
-		    lexer, "Invalid GeoFilter unit (use m, km, mi or ft)");
+		lexer_fail(lexer, problem);
 		return NULL;
 	}
-	if (!point_is_valid(circle->middle) || circle->radius < 0)
-		lexer_fail(
-		    lexer, "Invalid GeoFilter longitude, latitude or radius");
-	circle->radius *= metres[unit];
 	lexer_expect(lexer, "]");
-	node->field = field;
-	node->circle = circle;
 	return node;
 }
 
@@ -293,34 +306,68 @@ parse_attributes(
 	lexer_expect(lexer, "}");
 }
 
+static double
+parse_number(struct arguments *args, const char *option, struct slice text)
+{
+	double number = 0;
+
+	if (!field_parse_number(text, &number))
+		arguments_fail(args,
+		    "Bad arguments for %s: `%.*s` is not a number", option,
+		    TEXT_SHOWN(text, ARGUMENT_SHOWN_BYTES));
+	return number;
+}
+
 static uint64_t
 take_bound(struct arguments *args, bool is_upper)
 {
 	struct slice text = arguments_take(args, "FILTER");
 	bool is_open = text_take(&text, "(");
-	double number = 0;
+	uint64_t order = number_to_order(parse_number(args, "FILTER", text));
 
-	if (!field_parse_number(text, &number))
+	return is_upper ? order - is_open : order + is_open;
+}
+
+static const struct index_field *
+take_field(const struct query *query, struct arguments *args,
+    const char *option, enum field_type type)
+{
+	struct slice name = arguments_take(args, option);
+	const struct index_field *field =
+	    definition_find_field(query->definition, name);
+
+	if (field == NULL || field->type != type)
 		arguments_fail(args,
-		    "Bad arguments for FILTER: `%.*s` is not a number",
-		    TEXT_SHOWN(text, ARGUMENT_SHOWN_BYTES));
-	return is_upper ? number_to_order(number) - is_open
-			: number_to_order(number) + is_open;
+		    "Bad arguments for %s: `%.*s` is not a %s field", option,
+		    TEXT_SHOWN(name, ARGUMENT_SHOWN_BYTES),
+		    field_type_names[type]);
+	return field;
 }
 
 struct query_node *
 parse_filter(struct query *query, struct arguments *args)
 {
-	struct slice name = arguments_take(args, "FILTER");
 	const struct index_field *field =
-	    definition_find_field(query->definition, name);
+	    take_field(query, args, "FILTER", FIELD_NUMERIC);
 	uint64_t least = take_bound(args, false);
 
-	if (field == NULL || field->type != FIELD_NUMERIC ||
-	    (field->flags & FIELD_NOINDEX) != 0)
-		arguments_fail(args,
-		    "Bad arguments for FILTER: `%.*s` is not an indexed "
-		    "NUMERIC field",
-		    TEXT_SHOWN(name, ARGUMENT_SHOWN_BYTES));
 	return create_numbers(query, field, least, take_bound(args, true));
+}
+
+struct query_node *
+parse_geo_filter(struct query *query, struct arguments *args)
+{
+	struct query_node *node = query_node_create(query, NODE_CIRCLE, NULL);
+	double numbers[CIRCLE_NUMBERS];
+	const char *problem;
+
+	node->field = take_field(query, args, "GEOFILTER", FIELD_GEO);
+	for (size_t i = 0; i < CIRCLE_NUMBERS; i++)
+		numbers[i] = parse_number(
+		    args, "GEOFILTER", arguments_take(args, "GEOFILTER"));
+	problem =
+	    set_circle(query, node, numbers, arguments_take(args, "GEOFILTER"));
+	if (problem != NULL)
+		arguments_fail(args, "%s", problem);
+	return node;
 }

@@ -22,7 +22,9 @@ void parse_nearest(struct lexer *lexer);
 void parse_attributes(
     struct lexer *lexer, struct query_node *node, struct query_vector *vector);
 
-/* Parses the three arguments of FT.SEARCH's option FILTER. */
+/* These parse the arguments of FT.SEARCH's options FILTER and GEOFILTER. */
 struct query_node *parse_filter(struct query *query, struct arguments *args);
+struct query_node *
+parse_geo_filter(struct query *query, struct arguments *args);
 
 #endif

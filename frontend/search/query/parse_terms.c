@@ -110,6 +110,13 @@ require_empty_values(struct lexer *lexer, const struct field_mask *mask)
 	(void)lexer_require(lexer, last, FIELD_TEXT, FIELD_INDEXEMPTY);
 }
 
+static bool
+is_dropped(const struct query *query, struct slice word)
+{
+	return !query->keeps_stop_words &&
+	    analyzer_is_stop_word(query->analyzer, word);
+}
+
 static struct query_term *
 parse_phrase(struct lexer *lexer, const struct field_mask *mask)
 {
@@ -127,7 +134,7 @@ parse_phrase(struct lexer *lexer, const struct field_mask *mask)
 	     buffer_clear(&lexer->token, SIZE_MAX)) {
 		struct slice word = buffer_slice(&lexer->token);
 
-		if (analyzer_is_stop_word(lexer->query->analyzer, word))
+		if (is_dropped(lexer->query, word))
 			continue;
 		*link = create_term(lexer, TERM_EXACT, word, false);
 		link = &(*link)->next;
@@ -145,7 +152,7 @@ parse_word(struct lexer *lexer, bool is_suffix)
 
 	if (term->kind == TERM_PATTERN)
 		return term;
-	if (analyzer_is_stop_word(query->analyzer, term->text))
+	if (is_dropped(query, term->text))
 		return NULL;
 	if (!query->is_verbatim) {
 		term->kind = TERM_STEMMED;

@@ -38,6 +38,8 @@ query_take_option(struct query *query, struct arguments *args)
 		query->nearness.is_ordered = true;
 	} else if (arguments_accept(args, "VERBATIM")) {
 		query->is_verbatim = true;
+	} else if (arguments_accept(args, "NOSTOPWORDS")) {
+		query->keeps_stop_words = true;
 	} else {
 		return arguments_accept_any(args, ignored) >= 0;
 	}

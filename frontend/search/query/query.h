@@ -121,11 +121,12 @@ struct query {
 	unsigned dialect;
 	unsigned language;
 	bool is_verbatim;
+	bool keeps_stop_words; /* which no document has */
 	enum scorer scorer;
 	struct nearness nearness;
 	struct arguments parameters;
 	struct field_mask *in_fields;
-	struct query_node *filters; /* FILTER and INKEYS, as siblings */
+	struct query_node *filters; /* those of options, as siblings */
 	/* The parsed text: */
 	struct query_node *root;
 	struct query_vector *nearest; /* NULL without KNN */

@@ -231,11 +231,10 @@ lexer_take_field(struct lexer *lexer)
 	    definition_find_field(definition, lexer_take_name(lexer));
 
 	(void)budget_spend(lexer->query->budget, definition->field_count);
-	if (field != NULL && (field->flags & FIELD_NOINDEX) == 0)
+	if (field != NULL)
 		return field;
 	lexer->rest = start;
-	lexer_fail(lexer,
-	    field == NULL ? "Unknown field" : "Cannot query a NOINDEX field");
+	lexer_fail(lexer, "Unknown field");
 	return NULL;
 }
 

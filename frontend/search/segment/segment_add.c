@@ -249,7 +249,8 @@ add_vector(struct addition *add, struct source *source, struct error *err)
 	const char *problem =
 	    field_read_vector(source, add->field, vector, &add->has_value, err);
 
-	if (problem == NULL && add->has_value)
+	if (problem == NULL && add->has_value &&
+	    (add->field->flags & FIELD_NOINDEX) == 0)
 		segment_add_vector(add->segment, add->field, vector);
 	return problem;
 }
@@ -283,7 +284,9 @@ add_field(struct addition *add, const struct index_field *field,
 	    : field_visit(source, field, add_value, add, err);
 	if (problem != NULL)
 		add_failure(add, problem);
-	else if (!add->has_value && (field->flags & FIELD_INDEXMISSING) != 0)
+	else if (!add->has_value &&
+	    (field->flags & (FIELD_INDEXMISSING | FIELD_NOINDEX)) ==
+		FIELD_INDEXMISSING)
 		add_posting(add, SEGMENT_MISSING, SLICE_EMPTY);
 	/* Many paths into a huge document can take longer than a heartbeat. */
 	if (source->json.size > TERM_BYTES_MAX)

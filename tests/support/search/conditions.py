@@ -49,12 +49,14 @@ class Conditions:
         self.rows = index.rows
         self.dialect = dialect
         self.is_verbatim = chance.random() < 0.1
+        self.keeps_stop_words = chance.random() < 0.1
         self.text_fields = index.fields("TEXT")  # INFIELDS narrows them
         self.parameters: list[str | bytes] = []
 
     def options(self) -> list:
         """Returns the arguments that the conditions so far need."""
         words: list = ["VERBATIM"] * self.is_verbatim
+        words += ["NOSTOPWORDS"] * self.keeps_stop_words
         if self.parameters:
             words += ["PARAMS", len(self.parameters), *self.parameters]
         return words + ["DIALECT", self.dialect] * (self.dialect > 1)
@@ -94,7 +96,8 @@ class Conditions:
         if self.uses_newer_syntax(0.25):
             glob = "".join(self.chance.choice((letter, letter, "?", "*"))
                            for letter in word[:-1]) + word[-1]
-            return "w'%s'" % glob, glob
+            return "w'%s'" % (self.parameter(glob) if self.uses_newer_syntax(
+                0.3) else glob), glob
         glob = self.chance.choice((word[:size] + "*", "*" + word[-size:],
                                    "*%s*" % word[1:size + 1]))
         return glob, glob
@@ -139,7 +142,8 @@ class Conditions:
                 (low < value if low_mark else low <= value) and
                 (value < high if high_mark else value <= high))))
 
-    def radius(self) -> Condition:
+    def circle(self) -> tuple[tuple, set[str]]:
+        """Returns a center, a radius and its unit, and the keys within."""
         center = random_place(self.chance)
         distances = [(key, meters_between(center, place))
                      for key, row in self.rows.items()
@@ -149,10 +153,13 @@ class Conditions:
         while any(abs(one - meters) < 20 for _, one in distances):
             meters += 50
         unit = self.chance.choice(list(METERS))
-        return Condition(
-            "@place:[%s %s %s %s]" % (
-                *map(self.number, (*center, meters / METERS[unit])), unit),
-            {key for key, one in distances if one < meters})
+        return (*center, meters / METERS[unit], unit), {
+            key for key, one in distances if one < meters}
+
+    def radius(self) -> Condition:
+        (*numbers, unit), keys = self.circle()
+        return Condition("@place:[%s %s %s %s]" % (
+            *map(self.number, numbers), unit), keys)
 
     def missing(self) -> Condition:
         name = self.chance.choice([field.name for field in self.index.fields()
@@ -170,7 +177,8 @@ class Conditions:
                 STEMS.get(word, word).split(" ")))
         text = self.term(vary_case(self.chance, word))
         if self.index.stop_words and self.chance.random() < 0.1:
-            return Condition("%s %s" % (self.index.stop_words[0], text), keys,
+            return Condition("%s %s" % (self.index.stop_words[0], text),
+                             set() if self.keeps_stop_words else keys,
                              INTERSECTION)
         return Condition(text, keys)
 

@@ -27,10 +27,12 @@ FIELDS = {field.name: field for field in (
     Field("body", "TEXT", "text"),
     Field("price", "NUMERIC", "cost"),
     Field("exact", "TEXT", "note", ("NOSTEM", "SORTABLE", "UNF")),
-    Field("code", "TAG", "code", ("SEPARATOR", ";", "CASESENSITIVE")))}
+    Field("code", "TAG", "code", ("SEPARATOR", ";", "CASESENSITIVE")),
+    Field("hidden", "TEXT", "note", ("NOINDEX",)),
+    Field("rank", "NUMERIC", "n", ("NOINDEX",)))}
 # Every index has these first fields. FT.ALTER may add the others.
 FIELD_COUNT_MIN = 6
-MEMBERS = [field.member for field in FIELDS.values()]
+MEMBERS = list(dict.fromkeys(field.member for field in FIELDS.values()))
 
 
 @dataclasses.dataclass
@@ -77,7 +79,8 @@ class Index:
     def declare(self, field: Field) -> tuple:
         options = (self.shape.arguments() if field.type == "VECTOR" else
                    field.options)
-        return ("$." * self.is_json + field.member, "AS", field.name,
+        root = "$" if field.name == "price" else "$."  # Redis takes both
+        return (root * self.is_json + field.member, "AS", field.name,
                 field.type, *options)
 
     def create_command(self) -> tuple:
@@ -117,6 +120,8 @@ class Index:
                     row.values[field.name] = self.extract(field, value)
                 except (ValueError, struct.error):
                     return None
+            if "NOINDEX" in field.options:
+                row.values[field.name] = []
             values = row.values.get(field.name, ())
             if field.type == "TEXT":
                 row.terms[field.name] = set().union(*values)

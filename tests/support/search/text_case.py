@@ -40,7 +40,8 @@ class TextCase(NodeCase):
                       json.dumps(values, ensure_ascii=False))
         else:
             self.call("HSET", key, *(
-                word for pair in values.items() for word in pair))
+                str(word) if isinstance(word, float) else word
+                for pair in values.items() for word in pair))
 
     def search(self, *words: Any) -> list[Hit]:
         command = ("FT.SEARCH", "i", words[0], "LIMIT", 0, 100, "TIMEOUT", 0,
