@@ -18,6 +18,7 @@
 #include "frontend/redis/resp_preflight.h"
 #include "frontend/redis/resp_pipeline.h"
 #include "frontend/redis/script_client/script_client.h"
+#include "frontend/redis/search/search_queries.h"
 #include "frontend/redis/server/cursor_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
@@ -175,6 +176,8 @@ run_commands(struct resp *resp, struct request *request)
 		resp_exec_fail(&err, false, request->out);
 	else if (!holds)
 		resp_write_null_array(request->out, resp_protocol(&resp->call));
+	else if (resp_transaction_facts(client->transaction)->has_queries)
+		return search_run_multi(resp);
 	else
 		return resp_transaction_run(client->transaction, &resp->call);
 	return ANSWER_REPLIED;

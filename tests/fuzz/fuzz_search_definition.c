@@ -14,14 +14,14 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static struct small_index index;
 	struct slice input = slice_of(data, size);
 	struct index_definition definition;
-	struct search_request request;
+	struct search_requests requests;
 	struct buffer json = {0};
 	struct arena memory = {0};
 	struct slice words;
 	struct error err;
 
 	(void)!definition_decode(input, &memory, &definition, &err);
-	(void)search_request_decode(input, &memory, &request);
+	(void)search_requests_decode(input, &memory, &requests);
 	arena_deinit(&memory);
 	if (size == 0 || !text_cut(&input, '\n', &words) ||
 	    !small_index_init(&index, words, ' '))

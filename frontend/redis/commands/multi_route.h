@@ -17,9 +17,12 @@
 /* The quarter that is left is for an estimate that is too low. */
 #define MULTI_REWRITTEN_BYTES_MAX (BATCH_EXPANSION_BYTES_MAX / 4 * 3)
 
+#define MULTI_QUERIES_MAX 1024U
+
 struct multi_facts {
 	/* From the queued commands: */
 	bool writes;
+	bool has_queries; /* FT commands, and then no others */
 	bool has_worker_command; /* such as EVAL or PFADD */
 	bool scans_keys; /* KEYS, SCAN, DBSIZE or RANDOMKEY */
 	bool copies;

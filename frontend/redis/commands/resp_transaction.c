@@ -157,8 +157,8 @@ find_forbidden(const struct resp_call *call)
 	/* It always fails, and the commands after it would hit other data. */
 	if (command->kind == KIND_SWAPDB)
 		return "SWAPDB";
-	if (command->kind == KIND_SEARCH)
-		return "an FT command";
+	if (command->kind == KIND_SEARCH && (flags & CMD_NO_MULTI) != 0)
+		return "an FT command other than a query";
 	if ((flags & CMD_PUSHES) != 0)
 		return "subscribing";
 	/* The reply to EXEC would have fewer elements than it announces. */
@@ -167,6 +167,22 @@ find_forbidden(const struct resp_call *call)
 		resp_is_word(call->arguments[2], "skip")))
 		return "CLIENT REPLY OFF or SKIP";
 	return NULL;
+}
+
+/* The indexer sees only committed data, and on a snapshot of its own. */
+static bool
+check_queries(
+    const struct resp_transaction *transaction, struct resp_call *call)
+{
+	if (transaction->count > 0 &&
+	    transaction->facts.has_queries !=
+		(call->command->kind == KIND_SEARCH))
+		return resp_reject(call,
+		    "ERR an FT command is not allowed in MULTI beside other "
+		    "commands");
+	return transaction->count < MULTI_QUERIES_MAX ||
+	    resp_reject(
+		call, "ERR a MULTI has at most %u queries", MULTI_QUERIES_MAX);
 }
 
 /* Returns false after writing the error. `size` is that of the arguments. */
@@ -183,6 +199,10 @@ check_queueable(const struct resp_transaction *transaction,
 	if (forbidden != NULL)
 		return resp_reject(
 		    call, "ERR %s is not allowed in MULTI", forbidden);
+	if (UNLIKELY(command->kind == KIND_SEARCH ||
+		transaction->facts.has_queries) &&
+	    !check_queries(transaction, call))
+		return false;
 	if (UNLIKELY(!call->server->has_lua) && resp_needs_lua(command))
 		return resp_reject(call, RESP_ERROR_NO_LUA);
 	if (buffer_size(&transaction->queued) + size <=
@@ -267,6 +287,7 @@ classify(struct resp_transaction *transaction, const struct resp_call *call)
 	facts->scans_keys |= !is_local && command->route == ROUTE_READ &&
 	    (flags &
 		(CMD_LISTS | CMD_COUNTS | CMD_ALL_KEYS | CMD_SCANS_SLOT)) != 0;
+	facts->has_queries = command->kind == KIND_SEARCH;
 	facts->copies |= command->kind == KIND_COPY;
 	facts->enlarges |= (flags & CMD_ENLARGES) != 0;
 	facts->has_slow_command |= (flags & CMD_FAST) == 0;

@@ -5,6 +5,7 @@
  * route, which multi_route.h chooses:
  *
  *   read         if none writes. All handlers run on one snapshot.
+ *                The indexer runs FT queries (../search/search_queries.h).
  *   write        as one batch: resp_transaction_batch.c.
  *   transaction  in a script worker: resp_transaction_worker.c.
  *

@@ -69,8 +69,8 @@ struct indexer_query {
 	const struct session *session;
 	void (*on_done)(void *context);
 	void *context;
-	struct search_request request;
-	struct arena memory; /* of the request */
+	struct search_requests requests;
+	struct arena memory; /* of the requests */
 	enum query_state state;
 	TAILQ_ENTRY(indexer_query) queue_link; /* while QUEUED */
 	struct connection *connection; /* while SENT */
@@ -296,9 +296,13 @@ send_query(struct connection *connection, struct indexer_query *query)
 	query->connection = connection;
 	connection->query = query;
 	connection->used_ms = loop_now_ms(query->link->front->loop);
-	query->request.waited_ms = waited_ms(query);
-	query->request.fresh_ns = query->fresh_ns;
-	search_request_encode(&payload, &query->request);
+	for (size_t i = 0; i < query->requests.count; i++) {
+		struct search_request *request = &query->requests.all[i];
+
+		request->waited_ms = waited_ms(query);
+		request->fresh_ns = query->fresh_ns;
+		search_request_encode(&payload, request);
+	}
 	ipc_client_send(connection->client, IPC_SEARCH, buffer_slice(&payload));
 	buffer_deinit(&payload);
 }
@@ -398,28 +402,44 @@ find_timeout_ms(const struct search_request *request)
 	return longest;
 }
 
-static enum status
+static void
 copy_request(struct indexer_query *query, const struct search_request *request,
-    struct error *err)
+    struct search_request *out)
 {
-	size_t size = request->word_count * sizeof(struct slice);
-	struct slice *words;
+	struct slice *words =
+	    arena_new(&query->memory, request->word_count * sizeof(*words));
 
 	for (size_t i = 0; i < request->word_count; i++)
-		size += request->words[i].size;
+		words[i] = arena_dup(&query->memory, request->words[i]);
+	*out = *request;
+	out->index = arena_dup(&query->memory, request->index);
+	out->words = words;
+	out->request_timeout_ms = query->link->front->limits.request_ms;
+	query->timeout_ms = u64_max(query->timeout_ms, find_timeout_ms(out));
+}
+
+static enum status
+copy_requests(struct indexer_query *query,
+    const struct search_request *requests, size_t count, struct error *err)
+{
+	size_t size = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		/* A message has room for one name beyond the limit. */
+		size += i > 0 ? requests[i].index.size : 0;
+		for (size_t j = 0; j < requests[i].word_count; j++)
+			size +=
+			    sizeof(struct slice) + requests[i].words[j].size;
+	}
 	if (size > SEARCH_REQUEST_BYTES_MAX)
 		return error_set(err, STATUS_INVALID,
-		    "the arguments of a query have at most %u MiB",
+		    "the arguments of %s have at most %u MiB",
+		    count > 1 ? "the queries of a MULTI" : "a query",
 		    SEARCH_REQUEST_BYTES_MAX >> 20);
-	words = arena_new(&query->memory, request->word_count * sizeof(*words));
-	for (size_t i = 0; i < request->word_count; i++)
-		words[i] = arena_dup(&query->memory, request->words[i]);
-	query->request = *request;
-	query->request.index = arena_dup(&query->memory, request->index);
-	query->request.words = words;
-	query->request.request_timeout_ms =
-	    query->link->front->limits.request_ms;
-	query->timeout_ms = find_timeout_ms(&query->request);
+	query->requests = (struct search_requests){
+	    arena_new(&query->memory, count * sizeof(*requests)), count};
+	for (size_t i = 0; i < count; i++)
+		copy_request(query, &requests[i], &query->requests.all[i]);
 	return STATUS_OK;
 }
 
@@ -427,6 +447,16 @@ struct indexer_query *
 indexer_query_start(struct indexer_link *link,
     const struct search_request *request, const struct session *session,
     void (*on_done)(void *context), void *context)
+{
+	return indexer_query_start_all(
+	    link, request, 1, session, on_done, context);
+}
+
+struct indexer_query *
+indexer_query_start_all(struct indexer_link *link,
+    const struct search_request *requests, size_t count,
+    const struct session *session, void (*on_done)(void *context),
+    void *context)
 {
 	struct indexer_query *query = mem_new(sizeof(*query));
 	struct loop *loop = link->front->loop;
@@ -437,10 +467,11 @@ indexer_query_start(struct indexer_link *link,
 	    .context = context,
 	    .state = QUERY_PAUSED,
 	    .timer = loop_timer_create(loop, on_timer, query),
-	    .begun_ms = loop_now_ms(loop) - request->waited_ms,
+	    .begun_ms = loop_now_ms(loop) - requests->waited_ms,
 	    .fresh_ns = clock_monotonic_ns(&clock_system),
 	    .pause_ms = PAUSE_MS_MIN};
-	if (copy_request(query, request, &query->result.error) == STATUS_OK)
+	if (copy_requests(query, requests, count, &query->result.error) ==
+	    STATUS_OK)
 		queue_query(query);
 	else
 		end_query(query);

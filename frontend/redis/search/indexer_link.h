@@ -44,6 +44,12 @@ struct indexer_query *indexer_query_start(struct indexer_link *link,
     const struct search_request *request, const struct session *session,
     void (*on_done)(void *context), void *context);
 
+/* Likewise for up to SEARCH_REQUESTS_MAX, which get one snapshot and result. */
+struct indexer_query *indexer_query_start_all(struct indexer_link *link,
+    const struct search_request *requests, size_t count,
+    const struct session *session, void (*on_done)(void *context),
+    void *context);
+
 /* Returns NULL until the query has ended. Borrowed until it is closed. */
 const struct indexer_result *
 indexer_query_result(const struct indexer_query *query);

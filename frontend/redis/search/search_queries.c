@@ -4,6 +4,8 @@
 #include "common/codec/checksum.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/refusals.h"
+#include "frontend/redis/commands/multi_route.h"
+#include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/redis/search/catalog_plan.h"
 #include "frontend/redis/search/indexer_link.h"
@@ -12,11 +14,24 @@
 
 #define NAME_SHOWN_BYTES 256
 
+_Static_assert(MULTI_QUERIES_MAX <= SEARCH_REQUESTS_MAX,
+    "the queries of a MULTI fit into one message");
+
 struct index_names {
 	struct search_catalog catalog;
 	const struct user *user;
 	struct buffer items;
 	size_t count;
+};
+
+/* The queries of a MULTI, as they are resolved. */
+struct queued_queries {
+	struct resp_call *exec;
+	struct search_catalog catalog;
+	struct search_request *requests;
+	size_t count;
+	uint64_t waited_ms;
+	bool is_denied; /* one of them */
 };
 
 enum answer
@@ -49,12 +64,28 @@ wake_session(void *session)
 	session_wake(session);
 }
 
-/* request->index is still the client's word, which may be an alias. */
+/* `position` is that of the argument with the index's name. */
+static struct search_request
+make_request(
+    const struct resp_call *call, enum search_verb verb, uint32_t position)
+{
+	return (struct search_request){.verb = verb,
+	    .protocol = (uint8_t)resp_protocol(call),
+	    .database = call->database,
+	    .index = call->arguments[position],
+	    .words = call->arguments + position + 1,
+	    .word_count = call->count - position - 1};
+}
+
+/*
+ * Replaces request->index, which may be an alias. Returns WAITS if the query is
+ * for the indexer, and otherwise writes its error.
+ */
 static enum answer
-start_query(struct resp *resp, struct search_catalog *catalog,
+resolve_index(struct resp_call *call, struct search_catalog *catalog,
     struct search_request *request)
 {
-	struct resp_call *call = &resp->call;
+	const char *note = search_missing_note(resp_of(call));
 	struct catalog_entry index;
 	struct error err;
 	const struct user *user = identity_rights(call->identity, &err);
@@ -66,62 +97,140 @@ start_query(struct resp *resp, struct search_catalog *catalog,
 		return resp_reply_failure(call, &err);
 	/* Client libraries match both texts. */
 	if (index.sequence == 0 && request->verb == SEARCH_INFO)
-		return resp_refuse(
-		    call, "Unknown index name%s", search_missing_note(resp));
+		return resp_refuse(call, "Unknown index name%s", note);
 	if (index.sequence == 0)
 		return resp_refuse(call, "%.*s: no such index%s",
-		    TEXT_SHOWN(request->index, NAME_SHOWN_BYTES),
-		    search_missing_note(resp));
+		    TEXT_SHOWN(request->index, NAME_SHOWN_BYTES), note);
 	if (!search_catalog_allows(catalog, user, index.value, KEY_READ))
 		return search_deny(call, request->index);
 	request->index = index.name;
 	request->definition_hash = hash64(index.value);
-	/* The end of the task closes the query. */
-	resp->task.is_started = true;
-	resp->query = indexer_query_start(resp->tcp->resp->indexer, request,
-	    resp->session, wake_session, resp->session);
 	return ANSWER_WAITS;
 }
 
-static enum answer
-write_result(struct resp *resp, const struct indexer_result *result)
+static void
+send_requests(
+    struct resp *resp, const struct search_request *requests, size_t count)
 {
+	/* The end of the task closes the query. */
+	resp->task.is_started = true;
+	resp->query = indexer_query_start_all(resp->tcp->resp->indexer,
+	    requests, count, resp->session, wake_session, resp->session);
+}
+
+/*
+ * Returns true if nothing is with the indexer: this is the command's first run,
+ * or a definition has changed, and the command has already waited.
+ */
+static bool
+must_send(struct resp *resp, uint64_t *waited_ms)
+{
+	const struct indexer_result *result;
+
+	*waited_ms = 0;
+	if (resp->query == NULL)
+		return true;
+	result = indexer_query_result(resp->query);
+	if (result == NULL || result->error.code != STATUS_CONFLICT)
+		return false;
+	*waited_ms = result->waited_ms;
+	indexer_query_close(resp->query);
+	resp->query = NULL;
+	return true;
+}
+
+static enum answer
+write_result(struct resp *resp)
+{
+	const struct indexer_result *result = indexer_query_result(resp->query);
+
+	if (result == NULL)
+		return ANSWER_WAITS;
 	if (result->error.code != STATUS_OK)
 		return resp_reply_failure(&resp->call, &result->error);
+	if (resp->is_in_multi)
+		resp_write_array(resp->call.out,
+		    resp_transaction_count(resp->client.transaction));
 	mem_release_move(resp->call.out, buffer_slice(&result->reply));
 	/* Without memory for another reply, the session repeats the query. */
 	return search_query_is_repeatable(resp) ? ANSWER_REPLIED : ANSWER_DONE;
 }
 
-/* `position` is that of the argument with the index's name. */
 static enum answer
 run_query(struct resp_call *call, enum search_verb verb, uint32_t position)
 {
 	struct resp *resp = resp_of(call);
 	struct search_catalog catalog = {
 	    .reader = &resp->tcp->reader, .database = call->database};
-	struct search_request request = {.verb = verb,
-	    .protocol = (uint8_t)resp_protocol(call),
-	    .database = call->database,
-	    .index = call->arguments[position],
-	    .words = call->arguments + position + 1,
-	    .word_count = call->count - position - 1};
+	struct search_request request = make_request(call, verb, position);
 	enum answer answer;
 
-	if (resp->query != NULL) {
-		const struct indexer_result *result =
-		    indexer_query_result(resp->query);
-
-		if (result == NULL)
-			return ANSWER_WAITS;
-		if (result->error.code != STATUS_CONFLICT)
-			return write_result(resp, result);
-		request.waited_ms = result->waited_ms;
-		indexer_query_close(resp->query);
-		resp->query = NULL;
-	}
-	answer = start_query(resp, &catalog, &request);
+	if (!must_send(resp, &request.waited_ms))
+		return write_result(resp);
+	answer = resolve_index(call, &catalog, &request);
+	if (answer == ANSWER_WAITS)
+		send_requests(resp, &request, 1);
 	search_catalog_deinit(&catalog);
+	return answer;
+}
+
+static void
+add_queued_query(void *context, const struct resp_call *queued)
+{
+	struct queued_queries *queries = context;
+	struct arena *memory = &queries->catalog.memory;
+	struct search_request *request = &queries->requests[queries->count++];
+	struct resp_call *exec = queries->exec;
+	struct buffer *out = exec->out;
+	struct buffer error = {0};
+	struct slice refusal;
+	enum answer answer;
+
+	*request = make_request(queued,
+	    resp_is_called(queued, "ft.search")          ? SEARCH_SEARCH
+		: resp_is_called(queued, "ft.aggregate") ? SEARCH_AGGREGATE
+							 : SEARCH_TAGVALS,
+	    1);
+	request->waited_ms = queries->waited_ms;
+	exec->out = &error;
+	answer = resolve_index(exec, &queries->catalog, request);
+	exec->out = out;
+	queries->is_denied |= answer == ANSWER_DENIED;
+	if (answer != ANSWER_WAITS) {
+		refusal = arena_dup(memory, buffer_slice(&error));
+		request->verb = SEARCH_REFUSED;
+		request->index = SLICE_EMPTY;
+		request->words = &refusal;
+		request->word_count = 1;
+	}
+	/* The next command's arguments take the place of these. */
+	request->words =
+	    memcpy(arena_new(memory, request->word_count * sizeof(refusal)),
+		request->words, request->word_count * sizeof(refusal));
+	buffer_deinit(&error);
+}
+
+enum answer
+search_run_multi(struct resp *resp)
+{
+	struct resp_transaction *transaction = resp->client.transaction;
+	struct queued_queries queries = {.exec = &resp->call,
+	    .catalog = {
+		.reader = &resp->tcp->reader, .database = resp->call.database}};
+	enum answer answer = ANSWER_WAITS;
+
+	if (!must_send(resp, &queries.waited_ms))
+		return write_result(resp);
+	queries.requests = arena_new(&queries.catalog.memory,
+	    resp_transaction_count(transaction) * sizeof(*queries.requests));
+	resp_transaction_show(
+	    transaction, &resp->call, add_queued_query, &queries);
+	/* Another node may have just granted the right. */
+	if (queries.is_denied && !identity_is_current(resp->call.identity))
+		answer = ANSWER_DENIED;
+	else
+		send_requests(resp, queries.requests, queries.count);
+	search_catalog_deinit(&queries.catalog);
 	return answer;
 }
 

@@ -14,6 +14,9 @@ struct resp;
 /* Refuses a user who lacks rights on an index, and adds that to ACL LOG. */
 enum answer search_deny(struct resp_call *call, struct slice name);
 
+/* Runs the EXEC of a MULTI that has only queries. */
+enum answer search_run_multi(struct resp *resp);
+
 /*
  * Returns true if the client waits for a query that may be abandoned and run
  * again, as by the next worker. FT.CURSOR may not, since it consumes rows.

@@ -1,6 +1,9 @@
 /*
  * search_message - the payload of IPC_SEARCH, from a frontend to the indexer.
  *
+ * It has one request, or those of a MULTI one after the other. The indexer
+ * answers these from one snapshot, and joins their replies.
+ *
  * The status of the reply says what its payload is:
  *
  *   OK        The client's reply in the Redis protocol, which may be an error.
@@ -23,7 +26,8 @@
 #define SEARCH_CONNECTIONS_MAX 64U /* of one frontend */
 #define SEARCH_REPLY_BYTES_MAX ((size_t)64 << 20)
 #define SEARCH_QUERY_BYTES_MAX (1U << 20)
-/* All words of a request, counting 16 more bytes for each. */
+#define SEARCH_REQUESTS_MAX 1024U /* in one message */
+/* All words of a message, counting 16 more bytes for each. */
 #define SEARCH_REQUEST_BYTES_MAX (4U << 20)
 
 /* The words of a request are the arguments after the name of the index. */
@@ -41,6 +45,8 @@ enum search_verb {
 	 * documents that were written up to that sequence.
 	 */
 	SEARCH_DOCUMENTS,
+	/* The frontend has refused this query of a MULTI, with its one word. */
+	SEARCH_REFUSED,
 	SEARCH_VERB_COUNT,
 };
 
@@ -57,12 +63,18 @@ struct search_request {
 	size_t word_count;
 };
 
+struct search_requests {
+	struct search_request *all;
+	size_t count;
+};
+
+/* Appends a request to a message. */
 void
 search_request_encode(struct buffer *out, const struct search_request *request);
 
 /* Returns false if the bytes are malformed. The result borrows them. */
-bool search_request_decode(
-    struct slice bytes, struct arena *memory, struct search_request *out);
+bool search_requests_decode(
+    struct slice bytes, struct arena *memory, struct search_requests *out);
 
 /* A list of words: their count, and then each with its size, as varints. */
 void search_words_append(

@@ -208,6 +208,8 @@ index_finish_range(struct index *index)
 void
 index_set_target(struct index *index)
 {
+	index_end_target(index);
+	index_note_behind(index);
 	index->target = mem_new(sizeof(*index->target));
 	store_source_init(
 	    &index->target->source, view_reader_pin(index->shared->view));

@@ -46,6 +46,8 @@ struct index_target {
 	size_t change_bytes; /* at the front of `changes`: those in the view */
 	uint64_t view_ns;
 	uint64_t reached_ms; /* 0: not yet */
+	bool
+	    is_common; /* to the indexes of a MULTI, which have its `view_ns` */
 };
 
 struct index {
@@ -107,7 +109,7 @@ void index_note_all(struct index *index);
 
 void index_finish_range(struct index *index);
 
-/* Makes the shared view the target. The index must have no ranges. */
+/* Makes the shared view the new target. The index must have no ranges. */
 void index_set_target(struct index *index);
 void index_end_target(struct index *index);
 

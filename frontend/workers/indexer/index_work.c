@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "common/base/sync_point.h"
 #include "common/log/log.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/os/clock.h"
@@ -15,6 +16,8 @@
 #define PREFETCH_KEYS 8U
 /* Longer than the pause of a frontend between two attempts of a query. */
 #define TARGET_STAY_MS 70U
+/* An index that stays for another's sake delays its own newer queries. */
+#define COMMON_TARGET_MS_MAX 2000U
 
 static struct segment *
 find_open_segment(struct index *index)
@@ -43,7 +46,7 @@ add_key(struct index *index, struct source *source, struct slice key)
 
 	if (!source->open(source, key, err))
 		return err->code == STATUS_OK;
-	if (!segment_writer_has_room(writer)) {
+	if (!segment_writer_has_room(writer) || sync_point_skips("index_add")) {
 		if (writer->failure.code != STATUS_OK)
 			error_set(err, writer->failure.code,
 			    "the index cannot grow: %s", writer->failure.text);
@@ -157,13 +160,29 @@ recover(struct index *index)
 		index->failure.code = STATUS_OK;
 }
 
+static bool
+awaits_other_index(const struct index *index, uint64_t now_ms)
+{
+	const struct index_target *target = index->target;
+	const struct index *other;
+
+	if (!target->is_common ||
+	    now_ms > target->view_ns / 1000000 + COMMON_TARGET_MS_MAX)
+		return false;
+	TAILQ_FOREACH(other, &index->shared->busy, busy_link)
+		if (other->target != NULL && other->target->reached_ms == 0 &&
+		    other->target->view_ns == target->view_ns)
+			return true;
+	return false;
+}
+
 static enum index_state
 stay_at_target(struct index *index)
 {
 	uint64_t now_ms = clock_monotonic_ms(&clock_system);
 	struct index_target *target = index->target;
 
-	if (target->reached_ms == 0)
+	if (target->reached_ms == 0 || awaits_other_index(index, now_ms))
 		target->reached_ms = now_ms;
 	index->behind_since_ms = target->view_ns / 1000000;
 	if (now_ms < target->reached_ms + TARGET_STAY_MS)

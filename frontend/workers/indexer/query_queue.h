@@ -1,7 +1,10 @@
 /*
  * query_queue - the requests of the frontends, from their arrival to the reply.
  *
- *   ARRIVED --a round--> WAITING --the index is current--> RUNNING --> reply
+ *   arrived --a round--> waiting --its indexes are current--> running --> reply
+ *
+ * The queries of a MULTI are one request. They take their snapshots together,
+ * and then run one after the other.
  *
  * A request that cannot run soon is returned as BUSY, and its frontend sends it
  * again. So the queries of one index cannot take all connections.
@@ -19,7 +22,7 @@ struct query_queue {
 	struct query_memory memory;
 	struct cursors cursors;
 	struct match_scratch *scratch; /* made for the first query */
-	TAILQ_HEAD(query_list, queued_query) queries;
+	TAILQ_HEAD(request_list, queued_request) queries;
 	uint64_t turn;
 };
 
@@ -29,8 +32,8 @@ void query_queue_deinit(struct query_queue *queue);
 /* Applies a changed memory budget. Open cursors remain. */
 void query_queue_read_budget(struct query_queue *queue);
 
-void query_queue_add(struct query_queue *queue, struct ipc_request *request,
-    struct slice payload);
+void query_queue_add(
+    struct query_queue *queue, struct ipc_request *ipc, struct slice payload);
 
 /*
  * Gives queries a slice of time each. Call right after a round that began after
