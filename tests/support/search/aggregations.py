@@ -88,7 +88,7 @@ REDUCERS: dict[tuple, Callable[[list[dict]], Any]] = {
         lambda rows: len({row["kind"] for row in rows} - {None}),
     ("STDDEV", 1, "@n"): of_numbers(
         lambda values: statistics.stdev(values) if values[1:] else 0),
-    ("QUANTILE", 2, "@n", 0.75): of_numbers(
+    ("QUANTILE", 2, "@n", "0.75"): of_numbers(
         lambda values: sorted(values)[math.ceil(len(values) * 0.75) - 1]),
     ("RANDOM_SAMPLE", 2, "@n", SAMPLE_SIZE): of_numbers(collections.Counter),
     ("FIRST_VALUE", 4, "@n", "BY", "@n", "DESC"): of_numbers(max),
