@@ -16,7 +16,7 @@ $(call library,frontend/search,\
     segment/segment_numbers.c segment/segment_pool.c \
     segment/segment_records.c \
     segment/segment_vectors.c source/field_values.c text/analyzer.c \
-    text/term_pattern.c text/words.c vector/vector_code.c \
+    text/term_pattern.c text/word_reader.c text/words.c vector/vector_code.c \
     vector/vector_kernel.c vector/vector_value.c,\
     common/net common/os common/lsm/table frontend/search/schema \
     frontend/redis/protocol,\

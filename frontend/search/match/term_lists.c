@@ -142,7 +142,8 @@ expand_phrase(struct expansion *state)
 
 		(void)budget_spend(state->budget,
 		    (buffer_size(starts) + list.size) / OCCURRENCE_BYTES);
-		keep_followed(starts, list, ++distance);
+		distance += 1U + term->follows_gap;
+		keep_followed(starts, list, distance);
 	}
 	yield_list(state, buffer_slice(starts));
 }

@@ -2,6 +2,7 @@
 
 #include "common/base/text.h"
 #include "frontend/search/text/term_pattern.h"
+#include "frontend/search/text/word_reader.h"
 #include "frontend/search/text/words.h"
 
 static struct query_term *
@@ -110,49 +111,71 @@ require_empty_values(struct lexer *lexer, const struct field_mask *mask)
 	(void)lexer_require(lexer, last, FIELD_TEXT, FIELD_INDEXEMPTY);
 }
 
-static bool
-is_dropped(const struct query *query, struct slice word)
+/* Returns NULL for no terms. */
+static struct query_node *
+create_text_node(struct lexer *lexer, struct query_term *terms,
+    const struct field_mask *mask)
 {
-	return !query->keeps_stop_words &&
-	    analyzer_is_stop_word(query->analyzer, word);
+	struct query_node *node;
+
+	if (terms == NULL)
+		return NULL;
+	node = query_node_create(
+	    lexer->query, terms->next != NULL ? NODE_PHRASE : NODE_WORD, NULL);
+	node->terms = terms;
+	node->mask = mask;
+	return node;
 }
 
 static struct query_term *
-parse_phrase(struct lexer *lexer, const struct field_mask *mask)
+create_phrase(struct lexer *lexer, struct slice text)
 {
-	struct slice text = lexer_take_quoted(lexer);
+	const struct query *query = lexer->query;
+	struct word_reader reader = {.analyzer = query->analyzer,
+	    .rest = text,
+	    .keeps_stop_words = query->keeps_stop_words};
 	struct query_term *first = NULL;
 	struct query_term **link = &first;
+	struct word word;
 
-	if (text.size == 0) {
-		require_empty_values(lexer, mask);
-		return create_term(lexer, TERM_EXACT, text, false);
-	}
 	buffer_clear(&lexer->token, SIZE_MAX);
-	for (; budget_is_ok(lexer->query->budget) &&
-	     words_next(&text, &lexer->token);
+	for (; budget_is_ok(query->budget) &&
+	     word_reader_next(&reader, &lexer->token, &word);
 	     buffer_clear(&lexer->token, SIZE_MAX)) {
-		struct slice word = buffer_slice(&lexer->token);
-
-		if (is_dropped(lexer->query, word))
+		if (word.is_stop_word)
 			continue;
-		*link = create_term(lexer, TERM_EXACT, word, false);
+		*link = create_term(
+		    lexer, TERM_EXACT, buffer_slice(&lexer->token), false);
+		(*link)->follows_gap = word.follows_gap;
 		link = &(*link)->next;
 	}
 	return first;
 }
 
 static struct query_term *
-parse_word(struct lexer *lexer, bool is_suffix)
+parse_phrase(struct lexer *lexer, const struct field_mask *mask)
+{
+	struct slice text = lexer_take_quoted(lexer);
+
+	if (text.size > 0)
+		return create_phrase(lexer, text);
+	require_empty_values(lexer, mask);
+	return create_term(lexer, TERM_EXACT, text, false);
+}
+
+/* Returns NULL for a stop word. */
+static struct query_term *
+create_word(
+    struct lexer *lexer, struct slice text, bool is_suffix, bool is_prefix)
 {
 	const struct query *query = lexer->query;
-	struct slice text = lexer_take_value(lexer);
-	struct query_term *term = create_affix(
-	    lexer, text, is_suffix, text_take(&lexer->rest, "*"), true);
+	struct query_term *term =
+	    create_affix(lexer, text, is_suffix, is_prefix, true);
 
 	if (term->kind == TERM_PATTERN)
 		return term;
-	if (is_dropped(query, term->text))
+	if (!query->keeps_stop_words &&
+	    analyzer_is_stop_word(query->analyzer, term->text))
 		return NULL;
 	if (!query->is_verbatim) {
 		term->kind = TERM_STEMMED;
@@ -166,34 +189,92 @@ parse_word(struct lexer *lexer, bool is_suffix)
 	return term;
 }
 
+/* Consumes the Han characters that directly follow `first`. Returns the run. */
+static struct slice
+take_run(struct slice first, struct slice *rest)
+{
+	for (;;) {
+		struct slice after = *rest;
+		struct slice word = words_take(&after, true);
+
+		if (word.data != rest->data || !words_has_han(word))
+			return first;
+		first.size += word.size;
+		*rest = after;
+	}
+}
+
+/*
+ * Chinese has no blanks, so one token may have several conditions. A star at
+ * its end means nothing beside a run, which is found anywhere in a text.
+ */
+static struct query_node *
+split_chinese(struct lexer *lexer, const struct field_mask *mask,
+    struct slice text, bool is_suffix, bool is_prefix)
+{
+	struct query_node *first = NULL;
+	struct query_node **link = &first;
+	struct buffer escaped = {0};
+	struct slice rest;
+	struct slice word;
+
+	/* The token has lost its escapes, and a parameter needs none. */
+	words_escape(text, &escaped);
+	rest = text = buffer_slice(&escaped);
+	while (budget_spend(lexer->query->budget, 1) &&
+	    (word = words_take(&rest, true)).size > 0) {
+		buffer_clear(&lexer->token, SIZE_MAX);
+		words_append(word, &lexer->token);
+		*link = create_text_node(lexer,
+		    words_has_han(word)
+			? create_phrase(lexer, take_run(word, &rest))
+			: create_word(lexer, buffer_slice(&lexer->token),
+			      is_suffix && word.data == text.data,
+			      is_prefix && rest.size == 0),
+		    mask);
+		if (*link != NULL)
+			link = &(*link)->next;
+	}
+	buffer_deinit(&escaped);
+	return first != NULL && first->next != NULL
+	    ? query_node_create(lexer->query, NODE_AND, first)
+	    : first;
+}
+
+static struct query_node *
+parse_word(struct lexer *lexer, const struct field_mask *mask, bool is_suffix)
+{
+	struct slice text = lexer_take_value(lexer);
+	bool is_prefix = text_take(&lexer->rest, "*");
+
+	return lexer->query->analyzer->is_chinese && text.size > 0
+	    ? split_chinese(lexer, mask, text, is_suffix, is_prefix)
+	    : create_text_node(
+		  lexer, create_word(lexer, text, is_suffix, is_prefix), mask);
+}
+
 struct query_node *
 parse_text(struct lexer *lexer, const struct field_mask *mask)
 {
 	int next = lexer_peek(lexer);
-	struct query_term *terms;
-	struct query_node *node;
+	struct query_term *term;
 
-	if (next == '"' || next == '\'') {
-		terms = parse_phrase(lexer, mask);
-	} else if (next == '%') {
-		terms = parse_fuzzy(lexer);
-	} else if (lexer_accept(lexer, "*")) {
-		if (words_span(lexer->rest) == 0 &&
-		    !slice_starts_with(lexer->rest, slice_of_string("$")))
-			return query_node_create(lexer->query, NODE_ALL, NULL);
-		terms = parse_word(lexer, true);
-	} else {
-		terms = parse_wildcard(lexer, true);
-		if (terms == NULL)
-			terms = parse_word(lexer, false);
-	}
-	if (terms == NULL)
-		return NULL;
-	node = query_node_create(
-	    lexer->query, terms->next != NULL ? NODE_PHRASE : NODE_WORD, NULL);
-	node->terms = terms;
-	node->mask = mask;
-	return node;
+	if (next == '"' || next == '\'')
+		return create_text_node(lexer, parse_phrase(lexer, mask), mask);
+	if (lexer_accept(lexer, "*"))
+		return words_span(lexer->rest) > 0 ||
+			slice_starts_with(lexer->rest, slice_of_string("$"))
+		    ? parse_word(lexer, mask, true)
+		    : query_node_create(lexer->query, NODE_ALL, NULL);
+	term = next == '%' ? parse_fuzzy(lexer) : parse_wildcard(lexer, true);
+	if (term == NULL)
+		return parse_word(lexer, mask, false);
+	/* Each is compared with single words, and so with one character. */
+	if (lexer->query->analyzer->is_chinese && words_has_han(term->text))
+		budget_fail(lexer->query->budget,
+		    "ERR a fuzzy word or a wildcard cannot have Han characters "
+		    "in a Chinese index");
+	return create_text_node(lexer, term, mask);
 }
 
 /* Consumes text up to `|`, `}` or `*`, and leaves out the blanks at its end. */

@@ -20,11 +20,11 @@ const char *const index_option_names[] = {"NOFREQS", "NOFIELDS", "NOOFFSETS",
 const char *const vector_type_names[] = {
     "FLOAT32", "FLOAT64", "FLOAT16", "BFLOAT16", "INT8", "UINT8", NULL};
 const char *const vector_metric_names[] = {"L2", "IP", "COSINE", NULL};
-const char *const language_names[] = {"english", "arabic", "armenian", "basque",
-    "catalan", "danish", "dutch", "finnish", "french", "german", "greek",
-    "hindi", "hungarian", "indonesian", "irish", "italian", "lithuanian",
-    "nepali", "norwegian", "portuguese", "romanian", "russian", "serbian",
-    "spanish", "swedish", "tamil", "turkish", "yiddish", NULL};
+const char *const language_names[] = {"english", "chinese", "arabic",
+    "armenian", "basque", "catalan", "danish", "dutch", "finnish", "french",
+    "german", "greek", "hindi", "hungarian", "indonesian", "irish", "italian",
+    "lithuanian", "nepali", "norwegian", "portuguese", "romanian", "russian",
+    "serbian", "spanish", "swedish", "tamil", "turkish", "yiddish", NULL};
 
 static void
 parse_prefixes(struct arguments *args, struct index_definition *out)
@@ -70,6 +70,7 @@ parse_option(struct arguments *args, struct index_definition *out)
 	} else if (arguments_accept(args, "LANGUAGE")) {
 		out->language =
 		    arguments_take_choice(args, "LANGUAGE", language_names);
+		out->needs_v2 |= out->language == LANGUAGE_CHINESE;
 	} else if (arguments_accept(args, "SCORE")) {
 		out->score = arguments_take_number(args, "SCORE");
 	} else if (arguments_accept(args, "INDEXALL")) {

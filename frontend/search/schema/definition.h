@@ -33,6 +33,8 @@ extern const char *const vector_type_names[];
 extern const char *const vector_metric_names[];
 extern const char *const language_names[]; /* the default is first */
 
+#define LANGUAGE_CHINESE 1U /* in language_names; it has no stems */
+
 enum field_type {
 	FIELD_TEXT,
 	FIELD_TAG,

@@ -9,6 +9,7 @@
 #include "frontend/search/segment/segment_numbers.h"
 #include "frontend/search/segment/segment_vectors.h"
 #include "frontend/search/source/field_values.h"
+#include "frontend/search/text/word_reader.h"
 #include "frontend/search/text/words.h"
 
 /* Holds a UUID or a timestamp. Longer values are compared from the store. */
@@ -100,15 +101,17 @@ add_word(struct addition *add, struct slice word)
 }
 
 static const char *
-add_some_words(struct addition *add, struct slice *text)
+add_some_words(struct addition *add, struct word_reader *reader)
 {
 	struct entry_name names[ENTRY_PREFETCH_MAX];
 	size_t ends[ENTRY_PREFETCH_MAX + 1] = {0};
+	struct word words[ENTRY_PREFETCH_MAX];
 	const char *problem = NULL;
 	size_t count = 0;
 
 	buffer_clear(&add->term, SIZE_MAX);
-	while (count < ENTRY_PREFETCH_MAX && words_next(text, &add->term))
+	while (count < ENTRY_PREFETCH_MAX &&
+	    word_reader_next(reader, &add->term, &words[count]))
 		ends[++count] = buffer_size(&add->term);
 	if (count == 0)
 		return NULL;
@@ -117,9 +120,11 @@ add_some_words(struct addition *add, struct slice *text)
 		    slice_of(buffer_slice(&add->term).data + ends[i],
 			ends[i + 1] - ends[i])};
 	entry_map_prefetch(&add->segment->entries, names, count);
-	for (size_t i = 0; i < count && problem == NULL; i++)
-		if (!analyzer_is_stop_word(add->analyzer, names[i].suffix))
+	for (size_t i = 0; i < count && problem == NULL; i++) {
+		add->gap += words[i].follows_gap;
+		if (!words[i].is_stop_word)
 			problem = add_word(add, names[i].suffix);
+	}
 	progress_report();
 	return problem;
 }
@@ -127,6 +132,7 @@ add_some_words(struct addition *add, struct slice *text)
 static const char *
 add_text(struct addition *add, struct slice text)
 {
+	struct word_reader reader = {.analyzer = add->analyzer, .rest = text};
 	const char *problem = NULL;
 
 	add->gap = add->position < GAPS_POSITION_MAX ? ARRAY_GAP_WORDS : 1;
@@ -134,8 +140,8 @@ add_text(struct addition *add, struct slice text)
 		add->gap = 0;
 	if (text.size == 0 && (add->field->flags & FIELD_INDEXEMPTY) != 0)
 		return add_word(add, text);
-	while (problem == NULL && text.size > 0)
-		problem = add_some_words(add, &text);
+	while (problem == NULL && reader.rest.size > 0)
+		problem = add_some_words(add, &reader);
 	return problem;
 }
 

@@ -33,11 +33,9 @@ languages_create(void)
 {
 	struct languages *languages = mem_new(sizeof(*languages));
 	struct slice text = slice_of_string(DEFAULT_STOP_WORDS);
-	struct buffer word = {0};
 
-	for (; words_next(&text, &word); buffer_clear(&word, SIZE_MAX))
-		add_stop_word(&languages->stop_words, buffer_slice(&word));
-	buffer_deinit(&word);
+	while (text.size > 0)
+		add_stop_word(&languages->stop_words, words_take(&text, false));
 	return languages;
 }
 
@@ -68,7 +66,8 @@ analyzer_init(struct analyzer *analyzer, struct languages *languages,
 	struct buffer word = {0};
 
 	*analyzer = (struct analyzer){.languages = languages,
-	    .has_own_stop_words = definition->has_own_stop_words};
+	    .has_own_stop_words = definition->has_own_stop_words,
+	    .is_chinese = definition->language == LANGUAGE_CHINESE};
 	for (size_t i = 0; i < definition->stop_word_count; i++) {
 		buffer_clear(&word, SIZE_MAX);
 		words_fold(definition->stop_words[i], &word);
@@ -103,8 +102,8 @@ analyzer_stem(
 
 	CHECK(language < LANGUAGES_MAX);
 	/* The last condition rejects invalid UTF-8. */
-	if (word.size == 0 || word.size > STEMMED_BYTES_MAX ||
-	    !json_text_measure(word, &ignored))
+	if (language == LANGUAGE_CHINESE || word.size == 0 ||
+	    word.size > STEMMED_BYTES_MAX || !json_text_measure(word, &ignored))
 		return word;
 	if (*stemmer == NULL)
 		*stemmer = sb_stemmer_new(language_names[language], NULL);

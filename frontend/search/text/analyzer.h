@@ -16,6 +16,7 @@ struct analyzer {
 	struct languages *languages; /* borrowed */
 	struct name_table own_stop_words;
 	bool has_own_stop_words;
+	bool is_chinese; /* has its own rules for words: words.h */
 };
 
 struct languages *languages_create(void);

@@ -123,22 +123,99 @@ words_unescape(struct buffer *text)
 	unescape_from(text, 0);
 }
 
-bool
-words_next(struct slice *text, struct buffer *word)
+void
+words_escape(struct slice text, struct buffer *out)
 {
-	size_t offset = buffer_size(word);
-	size_t size;
-
-	while ((size = words_span(*text)) == 0) {
-		if (text->size == 0)
-			return false;
-		*text = text_behind(*text, 1);
+	for (size_t i = 0; i < text.size; i++) {
+		if (text.data[i] < 0x80 && !is_ascii_letter(text.data[i]))
+			buffer_append_byte(out, '\\');
+		buffer_append_byte(out, text.data[i]);
 	}
-	words_fold(slice_of(text->data, size), word);
-	if (memchr(text->data, '\\', size) != NULL)
-		unescape_from(word, offset);
-	*text = text_behind(*text, size);
-	return true;
+}
+
+/* The blocks of Unicode's script Han. Its planes 2 and 3 have nothing else. */
+static bool
+is_han(uint32_t code)
+{
+	static const uint32_t ranges[][2] = {{0x2e80, 0x2fdf}, {0x3005, 0x3005},
+	    {0x3007, 0x3007}, {0x3021, 0x3029}, {0x3038, 0x303b},
+	    {0x3400, 0x4dbf}, {0x4e00, 0x9fff}, {0xf900, 0xfaff},
+	    {0x20000, 0x3ffff}};
+
+	for (size_t i = 0;
+	     i < sizeof(ranges) / sizeof(ranges[0]) && code >= ranges[i][0];
+	     i++)
+		if (code <= ranges[i][1])
+			return true;
+	return false;
+}
+
+/* The categories from PC to ZP are punctuation, symbols and blanks. */
+static bool
+is_wide_separator(uint32_t code)
+{
+	utf8proc_category_t category = code < STRAY_BYTE
+	    ? utf8proc_category((int32_t)code)
+	    : UTF8PROC_CATEGORY_CN;
+
+	return category >= UTF8PROC_CATEGORY_PC &&
+	    category <= UTF8PROC_CATEGORY_ZP;
+}
+
+/* As words_span(), by the rules for Chinese. */
+static size_t
+span_chinese(struct slice text)
+{
+	struct slice rest = text;
+
+	while (rest.size > 0) {
+		struct slice after = rest;
+		uint32_t code = words_take_character(&after);
+
+		if (is_han(code) && rest.size == text.size)
+			return text.size - after.size;
+		if (is_escape(rest))
+			after = text_behind(rest, 2);
+		else if (code < 0x80 ? !is_ascii_letter((uint8_t)code)
+				     : is_han(code) || is_wide_separator(code))
+			break;
+		rest = after;
+	}
+	return text.size - rest.size;
+}
+
+struct slice
+words_take(struct slice *text, bool is_chinese)
+{
+	struct slice word = *text;
+
+	while ((word.size = is_chinese ? span_chinese(*text)
+				       : words_span(*text)) == 0 &&
+	    text->size > 0) {
+		(void)words_take_character(text);
+		word.data = text->data;
+	}
+	*text = text_behind(*text, word.size);
+	return word;
+}
+
+void
+words_append(struct slice written, struct buffer *out)
+{
+	size_t offset = buffer_size(out);
+
+	words_fold(written, out);
+	if (memchr(written.data, '\\', written.size) != NULL)
+		unescape_from(out, offset);
+}
+
+bool
+words_has_han(struct slice text)
+{
+	while (text.size > 0)
+		if (is_han(words_take_character(&text)))
+			return true;
+	return false;
 }
 
 struct slice

@@ -4,6 +4,8 @@
  * A word ends at any ASCII character but a letter, a digit or `_`, unless a
  * backslash precedes it. All other bytes are letters, even Unicode's blanks:
  * libraries keep names in TEXT fields, and escape only ASCII.
+ * In Chinese, each Han character is a word, and all of Unicode's blanks,
+ * punctuation and symbols separate words.
  * A change of these rules needs a new SEGMENT_VERSION.
  *
  * Threads  Pure.
@@ -28,8 +30,16 @@ void words_raise(struct slice text, struct buffer *out);
 /* Removes the backslashes that escape a separator. */
 void words_unescape(struct buffer *text);
 
-/* Appends the next word, folded. Returns false at the end. */
-bool words_next(struct slice *text, struct buffer *word);
+/* Appends the text with a backslash before each ASCII separator. */
+void words_escape(struct slice text, struct buffer *out);
+
+/* Consumes the next word, and returns it as written. It is empty at the end. */
+struct slice words_take(struct slice *text, bool is_chinese);
+
+/* Appends such a word, folded and without its escapes. */
+void words_append(struct slice written, struct buffer *out);
+
+bool words_has_han(struct slice text);
 
 /* Returns the text without ASCII white space at its ends. */
 struct slice words_trim(struct slice text);

@@ -7,13 +7,15 @@ import fnmatch
 import math
 import operator
 import random
+import re
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from support.search.nearness import Limits, Operand, positions_of
 from support.search.schema import Field, Index, fold_tag
-from support.search.words import (STEMS, STOP_WORDS, TAGS, WORDS, edit_distance,
-                                  escape, vary_case)
+from support.search.words import (CHINESE_PIECE, GAP, HAN, STEMS, STOP_WORDS,
+                                  TAGS, WORDS, edit_distance, escape, has_han,
+                                  vary_case)
 from support.search.writes import KINDS, PRICES, random_place
 
 ALL_WORDS = (*WORDS, *STOP_WORDS)
@@ -89,6 +91,13 @@ class Conditions:
         name = field.name
         return {key for key, row in self.rows.items()
                 if not terms.isdisjoint(row.terms[name])}
+
+    def with_phrase(self, fields: list[Field], words: list[str]) -> set[str]:
+        wanted = " %s " % " ".join(words)
+        return {key for field in fields
+                for key in self.with_term(field, {words[0]})
+                for text in self.rows[key].values[field.name]
+                if wanted in " %s " % " ".join(text)}
 
     def pattern(self, word: str) -> tuple[str, str]:
         """Returns the text of an affix or a wildcard, and the same as glob."""
@@ -183,17 +192,19 @@ class Conditions:
         return Condition(text, keys)
 
     def expansion(self, fields: list[Field]) -> Condition:
-        word = self.chance.choice(PLAIN_WORDS)
+        word = self.chance.choice([one for one in PLAIN_WORDS if not (
+            self.index.is_chinese and has_han(one))])
+        known = set(self.index.split_words(
+            " ".join(map(escape, ALL_WORDS)))) - {GAP}
         if self.chance.random() < 0.6:
             text, glob = self.pattern(word)
-            words = set(fnmatch.filter(ALL_WORDS, glob))
+            words = set(fnmatch.filter(known, glob))
         else:
             edits = self.chance.choice((1, 1, 2, 3))
             word = word.replace(self.chance.choice(word),
                                 self.chance.choice(("q", "qq")), 1)
             text = "%" * edits + word + "%" * edits
-            words = {one for one in ALL_WORDS
-                     if edit_distance(word, one) <= edits}
+            words = {one for one in known if edit_distance(word, one) <= edits}
         return Condition(text, set().union(
             *(self.with_term(field, words) for field in fields)))
 
@@ -208,11 +219,21 @@ class Conditions:
                       for word in text]
         start = self.chance.randrange(len(words) - 1)
         words = words[start:start + self.chance.randint(2, 3)]
-        wanted = " %s " % " ".join(words)
-        return Condition('"%s"' % " ".join(map(escape, words)), {
-            key for field in fields for key in self.with_term(field, {words[0]})
-            for text in self.rows[key].values[field.name]
-            if wanted in " %s " % " ".join(text)})
+        text = " ".join(map(escape, words))
+        if self.index.is_chinese:
+            text = re.sub("(?<=[%s]) (?=[%s])" % (HAN, HAN), "", text)
+            words = self.index.split_words(text) or words
+        return Condition('"%s"' % text, self.with_phrase(fields, words))
+
+    def chinese(self, fields: list[Field]) -> Condition:
+        """Each run or other word of the token must occur somewhere."""
+        token = "，".join(self.chance.sample(
+            (*filter(has_han, WORDS), "火", "车站", "车火", "chairs", "e-mail"),
+            self.chance.choice((1, 1, 2))))
+        pieces = map(self.index.split_words,
+                     CHINESE_PIECE.findall(escape(token)))
+        return Condition(self.term(token), set.intersection(
+            *(self.with_phrase(fields, words) for words in pieces)))
 
     def near_operand(self, fields: list[Field], words: list[str]) -> Operand:
         """Takes a word, a union or a phrase from the start of the list."""
@@ -258,6 +279,9 @@ class Conditions:
                          words.keys)
 
     def text(self, fields: list[Field]) -> Condition:
+        if self.index.is_chinese:
+            return self.chance.choice((self.chinese, self.chinese,
+                                       self.expansion, self.phrase))(fields)
         return self.chance.choices(
             (self.word, self.expansion, self.phrase, self.near),
             (4, 2, 2, 1))[0](fields)

@@ -6,7 +6,7 @@ import struct
 from typing import Any
 
 from support.search.vectors import Shape
-from support.search.words import STOP_WORDS, split_words
+from support.search.words import STOP_WORDS, find_words
 
 
 @dataclasses.dataclass(frozen=True)
@@ -70,6 +70,7 @@ class Index:
     shape: Shape
     field_count: int = len(FIELDS)
     stop_words: tuple[str, ...] = STOP_WORDS
+    is_chinese: bool = False
     rows: dict[str, Row] = dataclasses.field(default_factory=dict, repr=False)
 
     def fields(self, *types: str) -> list[Field]:
@@ -89,6 +90,7 @@ class Index:
         return ("FT.CREATE", self.name,
                 "ON", "JSON" if self.is_json else "HASH",
                 "PREFIX", len(self.prefixes), *self.prefixes, *stop_words,
+                *("LANGUAGE", "chinese") * self.is_chinese,
                 "SCHEMA", *(word for field in self.fields()
                             for word in self.declare(field)))
 
@@ -141,9 +143,12 @@ class Index:
         if field.type == "GEO":
             return [tuple(map(float, item.split(","))) for item in items]
         if field.type == "TEXT":
-            return [[word for word in split_words(item)
-                     if word not in self.stop_words] for item in items]
+            return list(map(self.split_words, items))
         return self.split_tags(field, items)
+
+    def split_words(self, text: str) -> list[str]:
+        return [word.text for word in find_words(text, self.stop_words,
+                                                 self.is_chinese)]
 
     def split_tags(self, field: Field, tags: list[str]) -> list[str]:
         has_separator = "SEPARATOR" in field.options

@@ -1,0 +1,36 @@
+/*
+ * word_reader - yields the words of a text, by the rules of an index.
+ *
+ * Documents, queries and highlighting all read with it, so they agree on the
+ * words and on their positions.
+ */
+#ifndef FRONTEND_SEARCH_TEXT_WORD_READER_H
+#define FRONTEND_SEARCH_TEXT_WORD_READER_H
+
+#include "frontend/search/text/analyzer.h"
+
+struct word {
+	struct slice written; /* in the text, with its escapes */
+	bool is_han;
+	bool is_stop_word; /* which has no position */
+	/*
+	 * One position stays free before the word. That separates two runs of
+	 * Han characters, so that no run of a query matches across both.
+	 */
+	bool follows_gap;
+};
+
+/* The owner sets the first three members, and zeroes the rest. */
+struct word_reader {
+	const struct analyzer *analyzer;
+	struct slice rest;
+	bool keeps_stop_words; /* as ordinary words */
+	bool is_after_han; /* the last word with a position was one */
+	bool has_run_ended; /* since that word */
+};
+
+/* Appends the next word to `folded`. Returns false at the end. */
+bool word_reader_next(
+    struct word_reader *reader, struct buffer *folded, struct word *out);
+
+#endif
