@@ -18,6 +18,7 @@
 
 #include "frontend/core/front_port.h"
 #include "frontend/http/http_protocol.h"
+#include "frontend/redis/http/bridged_routes.h"
 #include "frontend/redis/search/http/search_routes.h"
 #include "frontend/tcp_role.h"
 
@@ -27,6 +28,7 @@ main(void)
 	static const struct front_role *const roles[] = {
 	    &http_role, &tcp_role, NULL};
 
+	http_bridged_routes = &bridged_routes;
 	http_index_routes = &search_routes;
 	return front_main(roles);
 }

@@ -37,9 +37,6 @@
  */
 #define INPUT_BYTES_SLACK (4u << 20)
 
-/* What a request has beside key and value: its options, words of any case. */
-#define ENTRY_BYTES_SLACK 4096
-
 #define REFUSAL "-ERR max number of clients reached\r\n"
 
 /* The port that clients connect to; 0 if there is but a UNIX socket. */
@@ -49,17 +46,6 @@ listening_port(const struct settings *settings)
 	return settings_has(settings, "listen_fd")
 	    ? host_local_port((int)settings_u64(settings, "listen_fd"))
 	    : 0;
-}
-
-/* A request may be as large as a batch, and as large as one entry anyway. */
-static size_t
-payload_limit(const struct front_limits *limits)
-{
-	size_t entry =
-	    limits->key_bytes_max + limits->value_bytes_max + ENTRY_BYTES_SLACK;
-	size_t limit = u64_max(limits->batch_bytes_max, entry);
-
-	return u64_min(limit, FRAME_PAYLOAD_BYTES_MAX);
 }
 
 /* A reservation has ended. */
@@ -107,7 +93,7 @@ apply_settings(struct tcp_shared *tcp, struct net_options *options)
 	    .has_lua = settings_u64(settings, "scripts") > 0,
 	    .key_bytes_max = limits->key_bytes_max,
 	    .value_bytes_max = limits->value_bytes_max,
-	    .payload_bytes_max = payload_limit(limits),
+	    .payload_bytes_max = front_command_bytes_max(tcp->front),
 	};
 	tcp->frame_limits = (struct frame_limits){
 	    .databases = limits->databases,
@@ -191,6 +177,7 @@ const struct front_role tcp_role = {
     .protocol_of = protocol_of,
     .cluster_protocol = &redis_cluster_protocol,
     .sentinel_protocol = &redis_sentinel_protocol,
+    .bridge_protocol = &redis_bridge_protocol,
     .refusal = {(const uint8_t *)REFUSAL, sizeof(REFUSAL) - 1},
     .host_refusal = FRONT_REFUSAL,
     .late_ms = 30,

@@ -112,6 +112,7 @@ struct stream {
 		uint64_t taken_bytes; /* by the owner */
 	} rest;
 	uint64_t number;
+	const struct stream_client *client; /* NULL: the peer is the client */
 	TAILQ_ENTRY(stream) link; /* among the net's open ones */
 	TAILQ_ENTRY(stream) work_link;
 	TAILQ_ENTRY(stream) first_link;

@@ -335,7 +335,21 @@ uint64_t stream_network(const struct stream *stream);
 #define STREAM_PEER_BYTES_MAX 64
 void stream_peer(const struct stream *stream, char out[STREAM_PEER_BYTES_MAX]);
 
-/* The same of an address that was found out otherwise. */
+/* The client for which a stream's peer acts. */
+struct stream_client {
+	char peer[STREAM_PEER_BYTES_MAX];
+	uint64_t network;
+};
+
+/*
+ * Makes stream_peer() and stream_network() describe this client, which is
+ * borrowed. NULL ends that.
+ */
+void
+stream_set_client(struct stream *stream, const struct stream_client *client);
+bool stream_has_client(const struct stream *stream);
+
+/* Like stream_peer(), for any address. */
 void stream_print_address(
     const struct sockaddr_storage *address, char out[STREAM_PEER_BYTES_MAX]);
 

@@ -16,6 +16,18 @@ number_of_user(int fd)
 	return ((uint64_t)peer.uid + 1) << 32;
 }
 
+void
+stream_set_client(struct stream *stream, const struct stream_client *client)
+{
+	stream->client = client;
+}
+
+bool
+stream_has_client(const struct stream *stream)
+{
+	return stream->client != NULL;
+}
+
 uint64_t
 stream_network(const struct stream *stream)
 {
@@ -25,6 +37,8 @@ stream_network(const struct stream *stream)
 	const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)&peer;
 	uint64_t network = 0;
 
+	if (stream->client != NULL)
+		return stream->client->network;
 	(void)getpeername(stream->fd, (struct sockaddr *)&peer, &size);
 	if (peer.ss_family == AF_UNIX)
 		return number_of_user(stream->fd);
@@ -74,6 +88,10 @@ stream_peer(const struct stream *stream, char out[STREAM_PEER_BYTES_MAX])
 	struct sockaddr_storage peer = {.ss_family = AF_UNSPEC};
 	socklen_t size = sizeof(peer);
 
+	if (stream->client != NULL) {
+		memcpy(out, stream->client->peer, STREAM_PEER_BYTES_MAX);
+		return;
+	}
 	(void)getpeername(stream->fd, (struct sockaddr *)&peer, &size);
 	stream_print_address(&peer, out);
 }

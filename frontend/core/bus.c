@@ -239,7 +239,7 @@ ask(struct bus_question *question, const char *worker)
 {
 	struct bus *bus = question->bus;
 	struct asked *asked;
-	int fd = front_connect(bus->front, worker);
+	int fd = front_connect(bus->front, worker, ".bus");
 
 	if (fd < 0)
 		return false;

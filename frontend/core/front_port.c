@@ -23,6 +23,7 @@
 #include "common/worker/connection_counts.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
+#include "frontend/core/bridge_port.h"
 #include "frontend/core/bus.h"
 #include "frontend/core/eviction/evictor.h"
 #include "frontend/core/uses/use_history.h"
@@ -325,6 +326,7 @@ port_open(struct front *front, struct error *err)
 	if (role->has_no_store)
 		return STATUS_OK;
 	operator_listen(front, &listener);
+	front->bridge_port = bridge_port_open(front, &listener);
 	front->bus = bus_create(front);
 	return STATUS_OK;
 }
@@ -338,6 +340,7 @@ start_accepting(struct front *front)
 		listener_start(front->listeners[i]);
 	if (front->role->has_no_store)
 		return;
+	bridge_port_start(front->bridge_port);
 	bus_start(front->bus);
 	messages_start(front->messages);
 }
@@ -494,11 +497,17 @@ on_end_check(void *context)
 	struct spared_sessions spared = session_stop_sweep(front);
 
 	worker_delay_stop(front->worker, spared.delay_stop);
+	if (front->stage != FRONT_SERVES &&
+	    !bridge_port_is_needed(front->bridge_port)) {
+		bridge_port_close(front->bridge_port);
+		front->bridge_port = NULL;
+	}
 	/* A spared client may still have to log in. */
 	if (front->stage == FRONT_ENDS_ALL && !spared.exist)
 		identities_refuse(front->identities);
 	if (front->stage != FRONT_SERVES && net_stream_count(front->net) == 0 &&
-	    is_passed && adoption_is_over(front->adoption) &&
+	    front->bridge_port == NULL && is_passed &&
+	    adoption_is_over(front->adoption) &&
 	    (front->role->has_no_store ||
 		write_client_is_idle(front->write_client))) {
 		front_pass_finish(front);
@@ -512,11 +521,14 @@ static void
 on_count(void *context, struct connection_counts *out)
 {
 	const struct front *front = ((struct job *)context)->front;
+	const struct session *session;
 
 	/* The exporter's clients are scrapers, which connect again. */
 	if (front->role->has_no_store)
 		return;
 	out->open = net_stream_count(front->net);
+	TAILQ_FOREACH(session, &front->sessions, link)
+		out->open -= session->is_bridge && session->stream != NULL;
 	out->encrypted = net_encrypted_count(front->net);
 	out->refused = front->pass.refused;
 	out->passed = front->pass.passed;
@@ -532,6 +544,7 @@ on_close(void *context)
 		return;
 	adoption_close(front->adoption);
 	listeners_close(front);
+	bridge_port_close(front->bridge_port);
 	if (front->operator_fd >= 0)
 		close(front->operator_fd);
 	net_close(front->net);

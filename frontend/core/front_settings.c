@@ -97,11 +97,7 @@ reconfigure_sessions(struct front *front)
 	TAILQ_FOREACH(session, &front->sessions, link) {
 		if (session->stream == NULL)
 			continue;
-		session_limits_leave(session);
-		session_limits_enter(session);
-		session->counted_bytes =
-		    stream_received_bytes(session->stream) -
-		    stream_input(session->stream).size;
+		session_limits_renew(session);
 		if (session->is_admitted &&
 		    front_refusal(front, session->stream) != NULL)
 			stream_finish(session->stream);

@@ -1,5 +1,5 @@
 $(call library,frontend/core,\
-    bus.c first_user.c front_adopt.c front_memory.c front_pass.c front_port.c \
+    bridge_port.c bus.c first_user.c front_adopt.c front_memory.c front_pass.c front_port.c \
     front_pause.c front_settings.c \
     worker/pause_page.c worker/state_file.c worker/worker_page.c \
     auth/digest_set.c auth/guesses.c auth/hash_permits.c auth/passwords.c \

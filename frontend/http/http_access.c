@@ -151,6 +151,9 @@ judge(const struct http_call *call, const struct request *request,
 	case HTTP_RESOURCE_EDIT:
 		*object = http_edit_key(call->edit);
 		return http_edit_check(call->edit, user, &call->types);
+	case HTTP_RESOURCE_BRIDGED:
+		/* The TCP worker checks each command. */
+		return ACCESS_GRANTED;
 	default:
 		return judge_batch(call, user, object);
 	}
@@ -174,7 +177,7 @@ http_access_check(struct identity *identity, struct buffer *credentials,
 	struct slice object;
 	enum access right;
 
-	if (request->class == REQUEST_LOCAL)
+	if (request->class == REQUEST_LOCAL && !http_call_is_bridged(call))
 		return ANSWER_DONE;
 	access = http_access_log_in(
 	    identity, credentials, call->http, &user, &call->problem);

@@ -203,6 +203,7 @@ field_of(struct slice name)
 	    [HTTP_FIELD_EXPECT] = NAME("expect"),
 	    [HTTP_FIELD_TRANSFER_ENCODING] = NAME("transfer-encoding"),
 	    [HTTP_FIELD_LAST_EVENT_ID] = NAME("last-event-id"),
+	    [HTTP_FIELD_UPSTASH_ENCODING] = NAME("upstash-encoding"),
 	};
 
 	for (unsigned i = 0; i < HTTP_FIELD_COUNT; i++)

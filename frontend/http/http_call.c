@@ -6,6 +6,7 @@
 #include "common/types/json/value_json.h"
 #include "frontend/core/store/value_view.h"
 #include "frontend/core/worker/tally.h"
+#include "frontend/http/http_bridged.h"
 #include "frontend/http/http_browse.h"
 #include "frontend/http/http_conditions.h"
 #include "frontend/http/http_console.h"
@@ -24,6 +25,8 @@
 /* Does not count toward that limit, so the longest string can be read. */
 #define RESULTS_START "{\"results\":["
 
+const struct http_bridged_routes *http_bridged_routes;
+
 /* Responds with the call's problem. */
 static enum answer
 reply_problem(struct http_call *call, struct request *request)
@@ -31,6 +34,7 @@ reply_problem(struct http_call *call, struct request *request)
 	unsigned status = call->problem.status;
 	bool is_too_large = status == 413 || status == 414 || status == 431;
 
+	call->reply.names_error = http_target_is_command(call->http->target);
 	/* An absent key and a condition that is not met are no errors. */
 	if (status != 404 && status != 412)
 		request_set_error(request,
@@ -72,6 +76,8 @@ http_call_fail(
 void
 http_call_deinit(struct http_call *call)
 {
+	if (call->bridged != NULL)
+		http_bridged_routes->close_call(call->bridged);
 	http_browse_close(call->browse);
 	http_edit_close(call->edit);
 	http_list_close(call->list);
@@ -500,7 +506,9 @@ http_call_run(
     struct http_call *call, struct session *session, struct request *request)
 {
 	if (request->class == REQUEST_LOCAL)
-		return run_local(call, request);
+		return http_call_is_bridged(call)
+		    ? http_bridged_routes->run(call, request)
+		    : run_local(call, request);
 	switch (call->target.resource) {
 	case HTTP_RESOURCE_KEY:
 		return request->class == REQUEST_READ
@@ -518,6 +526,8 @@ http_call_run(
 		return http_browse_run(call, request);
 	case HTTP_RESOURCE_EDIT:
 		return run_edit(call, session, request);
+	case HTTP_RESOURCE_BRIDGED:
+		return http_bridged_routes->run(call, request);
 	default:
 		return request->class == REQUEST_READ
 		    ? run_reads(call, request)

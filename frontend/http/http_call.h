@@ -25,6 +25,8 @@
 #include "frontend/http/http_target.h"
 #include "frontend/core/store/tcp_reader.h"
 
+struct bridge;
+struct bridged_call;
 struct http_browse;
 struct http_edit;
 struct http_list;
@@ -41,6 +43,7 @@ struct http_tools {
 	struct lookups *lookups; /* where they are counted, or NULL */
 	struct http_limits limits;
 	struct indexer_link *indexer; /* for http_index_routes.h */
+	struct bridge *bridge; /* for http_bridged.h */
 	struct buffer scratch; /* what a target decodes to */
 	struct buffer aside; /* bodies of responses */
 	struct buffer whole; /* a large hash or set, in one piece */
@@ -63,6 +66,7 @@ struct http_call {
 	struct http_list *list; /* of keys, as far as it is made; or NULL */
 	struct http_browse *browse; /* of a route with pages, or NULL */
 	struct http_edit *edit; /* of POST /-/edit, or NULL */
+	struct bridged_call *bridged; /* of http_bridged.h, or NULL */
 	struct http_sweep *sweep; /* the deletion of a prefix, or NULL */
 	struct http_watch *watch; /* who follows changes, or NULL */
 	struct http_trace *trace; /* of GET /-/trace, or NULL */
@@ -70,6 +74,14 @@ struct http_call {
 
 /* Finds what it needs; false, and the problem is set, if it is wrong. */
 bool http_call_find(struct http_call *call, struct request *request);
+
+/* Returns true if a request that was found runs in a TCP worker. */
+static inline bool
+http_call_is_bridged(const struct http_call *call)
+{
+	return call->target.resource == HTTP_RESOURCE_BRIDGED &&
+	    call->http->verb != HTTP_VERB_OPTIONS;
+}
 
 /* Returns the methods of the call's target, for the header Allow. */
 const char *http_call_methods(const struct http_call *call);

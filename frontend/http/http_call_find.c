@@ -1,5 +1,6 @@
 /* Parses a request's target, method and body, before the request runs. */
 #include "common/base/word.h"
+#include "frontend/core/session/session.h"
 #include "frontend/http/http_browse.h"
 #include "frontend/http/http_call.h"
 #include "frontend/http/http_conditions.h"
@@ -23,6 +24,7 @@ static const char *const methods[HTTP_RESOURCE_COUNT] = {
     [HTTP_RESOURCE_CONSOLE] = "GET, HEAD",
     [HTTP_RESOURCE_BROWSE] = "GET, HEAD",
     [HTTP_RESOURCE_EDIT] = "POST",
+    [HTTP_RESOURCE_BRIDGED] = "POST",
 };
 
 const char *
@@ -226,6 +228,24 @@ find_edit(struct http_call *call, struct request *request)
 	return call->edit != NULL;
 }
 
+/*
+ * The TCP worker waits for the store, applies the client's limits, and counts
+ * the commands. This worker only knows where the other databases are.
+ */
+static bool
+find_bridged(struct http_call *call, struct request *request)
+{
+	request->class =
+	    call->target.database != 0 && call->session->front->is_sharded
+	    ? REQUEST_READ
+	    : REQUEST_LOCAL;
+	request->operation = METRIC_OPERATION_OTHER;
+	if (call->http->verb != HTTP_VERB_POST)
+		return refuse_method(call);
+	return check_origin(call) && check_body(call) &&
+	    take_consistency(call, request);
+}
+
 static bool
 find_watch(struct http_call *call, struct request *request)
 {
@@ -310,6 +330,8 @@ http_call_find(struct http_call *call, struct request *request)
 		return find_batch(call, request);
 	case HTTP_RESOURCE_EDIT:
 		return find_edit(call, request);
+	case HTTP_RESOURCE_BRIDGED:
+		return find_bridged(call, request);
 	case HTTP_RESOURCE_WATCH:
 		return find_watch(call, request);
 	case HTTP_RESOURCE_TRACE:

@@ -56,6 +56,7 @@ http_problem_set_field(struct http_problem *problem, unsigned status,
 	problem->allow = NULL;
 	problem->field = field;
 	problem->redirect = NULL;
+	problem->error = SLICE_EMPTY;
 	problem->limit = 0;
 	problem->hides_prompt = false;
 	problem->outcome = HTTP_OUTCOME_NONE;

@@ -45,6 +45,7 @@ struct http_problem {
 	enum http_outcome outcome;
 	unsigned retry_after_s; /* 0: not told */
 	bool hides_prompt; /* 401: a browser must not ask for a password */
+	struct slice error; /* of a command, uncut; borrowed; or no data */
 	char detail[HTTP_DETAIL_BYTES_MAX];
 };
 

@@ -7,7 +7,6 @@
 #include "common/handover/state_coder.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/os/clock.h"
-#include "frontend/core/eviction/evictor.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/reservations.h"
 #include "frontend/core/session/session.h"
@@ -15,6 +14,7 @@
 #include "frontend/core/trace/trace_words.h"
 #include "frontend/http/http_access.h"
 #include "frontend/http/http_assembler.h"
+#include "frontend/http/http_bridged.h"
 #include "frontend/http/http_call.h"
 #include "frontend/http/http_date.h"
 #include "frontend/http/http_describe.h"
@@ -403,6 +403,9 @@ http_reply(struct session *session, const struct pending_write *write,
 		CHECK(sized_take(&targets, &target));
 	if (write->operation == METRIC_OPERATION_DELETE_RANGE)
 		http_sweep_reply(http->call.sweep, result, &reply);
+	else if (UNLIKELY(write->is_submitted) &&
+	    http_call_is_bridged(&http->call))
+		http_bridged_routes->reply(http->call.bridged, result, &reply);
 	else if (UNLIKELY(pending.is_edit))
 		http_edit_reply(http->call.edit, &pending, result,
 		    &shared->tools.aside, &reply);
@@ -440,8 +443,9 @@ http_describe(struct session *session, const struct request *request,
 {
 	const struct http *http = session->protocol_state;
 
-	/* The shard that serves a redirected request shows it. */
+	/* The shard or the worker that serves the request shows it. */
 	if (request->is_denied || http->routes_head ||
+	    http_call_is_bridged(&http->call) ||
 	    http->call.problem.redirect != NULL)
 		return false;
 	if (request->class == REQUEST_WRITE && !request->is_error &&
@@ -583,8 +587,7 @@ on_message(void *context, const struct message *message)
 {
 	struct front *front = context;
 
-	if (message->loss == MESSAGE_NOT_LOST &&
-	    !evictor_receive(front->evictor, message))
+	if (message->loss == MESSAGE_NOT_LOST)
 		(void)reservations_on_message(front->reservations, message);
 }
 
@@ -628,6 +631,7 @@ role_open(struct front *front, struct net_options *options)
 	    .tags = {.reader = front->reader},
 	    .lookups = &front->tally.lookups,
 	    .indexer = http_index_routes->open(front),
+	    .bridge = http_bridged_routes->open(front),
 	};
 	apply_settings(shared);
 	options->input_bytes_max = INPUT_BYTES_MAX;
@@ -644,6 +648,7 @@ role_close(void *context)
 	messages_close(shared->front->messages);
 	http_hosts_close(shared->hosts);
 	http_index_routes->close(shared->tools.indexer);
+	http_bridged_routes->close(shared->tools.bridge);
 	key_reader_deinit(&shared->tools.keys);
 	entity_tags_deinit(&shared->tools.tags);
 	buffer_deinit(&shared->tools.scratch);

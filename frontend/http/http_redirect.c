@@ -17,9 +17,9 @@ http_redirect_scheme(const struct session *session)
 	    : "http";
 }
 
-static void
-set_location(struct session *session, int slot, struct http_redirect *redirect,
-    struct http_problem *problem)
+void
+http_redirect_to_slot(struct session *session, int slot,
+    struct http_redirect *redirect, struct http_problem *problem)
 {
 	struct front *front = session->front;
 	struct error err;
@@ -51,7 +51,8 @@ http_redirect_set(struct session *session, const struct http_request *request,
     struct http_problem *problem)
 {
 	redirect->target = http_target_origin_form(request->target);
-	set_location(session, slot_parse_moved(message), redirect, problem);
+	http_redirect_to_slot(
+	    session, slot_parse_moved(message), redirect, problem);
 	if (request->verb == HTTP_VERB_PUT || request->verb == HTTP_VERB_DELETE)
 		problem->outcome = HTTP_OUTCOME_NOT_APPLIED;
 	if (problem->redirect != NULL &&
@@ -67,7 +68,8 @@ http_redirect_write(struct session *session, struct slice target,
 	    .target = http_target_origin_form(target)};
 	struct http_problem problem;
 
-	set_location(session, slot_parse_moved(message), &redirect, &problem);
+	http_redirect_to_slot(
+	    session, slot_parse_moved(message), &redirect, &problem);
 	problem.outcome = HTTP_OUTCOME_NOT_APPLIED;
 	http_reply_problem(reply, &problem);
 }

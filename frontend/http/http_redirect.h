@@ -1,7 +1,5 @@
 /*
  * http_redirect - the response that sends a client to another shard.
- *
- * Private to frontend/http.
  */
 #ifndef FRONTEND_HTTP_HTTP_REDIRECT_H
 #define FRONTEND_HTTP_HTTP_REDIRECT_H
@@ -24,6 +22,10 @@ const char *http_redirect_scheme(const struct session *session);
  */
 void http_redirect_set(struct session *session,
     const struct http_request *request, const char *message,
+    struct http_redirect *redirect, struct http_problem *problem);
+
+/* Like http_redirect_set(), for a slot. The caller sets the target. */
+void http_redirect_to_slot(struct session *session, int slot,
     struct http_redirect *redirect, struct http_problem *problem);
 
 /* Responds to a write to `target` that the store has refused as foreign. */

@@ -340,7 +340,8 @@ http_reply_events(const struct http_reply *reply, bool is_event_stream,
 }
 
 static void
-problem_write(struct buffer *body, const struct http_problem *problem)
+problem_write(
+    struct buffer *body, const struct http_problem *problem, bool names_error)
 {
 	static const char *const outcomes[] = {
 	    [HTTP_OUTCOME_NOT_APPLIED] = "not applied",
@@ -350,6 +351,12 @@ problem_write(struct buffer *body, const struct http_problem *problem)
 	buffer_printf(body, "{\"title\":\"%s\",\"status\":%u,\"detail\":",
 	    http_status_title(problem->status), problem->status);
 	json_text_append(body, slice_of_string(problem->detail));
+	if (names_error) {
+		buffer_printf(body, ",\"error\":");
+		json_text_append(body,
+		    problem->error.size > 0 ? problem->error
+					    : slice_of_string(problem->detail));
+	}
 	if (problem->field != NULL)
 		buffer_printf(body, ",\"field\":\"%s\"", problem->field);
 	if (problem->redirect != NULL) {
@@ -403,7 +410,7 @@ http_reply_problem(
 	struct buffer *out = reply->out;
 	struct buffer body = {0};
 
-	problem_write(&body, problem);
+	problem_write(&body, problem, reply->names_error);
 	append_start(reply, problem->status);
 	append(reply, "Content-Type: application/problem+json\r\n" NO_STORE);
 	if (problem->status == 307)

@@ -25,6 +25,7 @@ struct http_reply {
 	bool closes; /* the last one on its connection */
 	bool is_raw; /* about an entry as its bare value, not as JSON ... */
 	bool is_doubtful; /* ... though JSON may have been meant */
+	bool names_error; /* a problem has `error`, for Upstash's clients */
 	/* Of a read that was content with what the node has: */
 	bool has_lag;
 	uint64_t lag_ms;

@@ -46,6 +46,8 @@ find_slot(const struct http_call *call)
 		    target, http_watch_range(call->watch).start);
 	case HTTP_RESOURCE_BROWSE:
 		return http_browse_slot(call);
+	case HTTP_RESOURCE_BRIDGED:
+		return target->database != 0 ? SLOT_OTHER_DATABASES : SLOT_NONE;
 	default:
 		return SLOT_NONE;
 	}

@@ -71,11 +71,42 @@ is_console_file(struct slice path)
 	return text_take(&path, CONSOLE_FILES) && path.size > 0;
 }
 
-/* Finds a route with pages, or a file of the console. */
+bool
+http_target_is_command(struct slice target)
+{
+	return slice_starts_with(
+	    http_target_origin_form(target), slice_of_string("/-/command"));
+}
+
+static bool
+find_bridged(struct slice path, struct http_target *out)
+{
+	static const struct {
+		const char *path;
+		enum http_bridged_route route;
+	} routes[] = {
+	    {"-/command", HTTP_BRIDGED_COMMAND},
+	    {"-/command/", HTTP_BRIDGED_COMMAND},
+	    {"-/command/pipeline", HTTP_BRIDGED_PIPELINE},
+	    {"-/command/multi-exec", HTTP_BRIDGED_TRANSACTION},
+	};
+
+	for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++)
+		if (slice_equal(path, slice_of_string(routes[i].path))) {
+			out->resource = HTTP_RESOURCE_BRIDGED;
+			out->route = routes[i].route;
+			return true;
+		}
+	return false;
+}
+
+/* Finds a bridged route, a route with pages, or a file of the console. */
 static bool
 find_other(
     struct slice path, struct http_target *out, struct http_problem *problem)
 {
+	if (find_bridged(path, out))
+		return true;
 	if (http_page_route_of(path) != HTTP_PAGE_ROUTES) {
 		out->resource = HTTP_RESOURCE_BROWSE;
 		out->key = path;
@@ -89,7 +120,8 @@ find_other(
 	}
 	return http_problem_set(problem, 404,
 	    "/-/ is the console; the other paths under it are kv/{key}, keys, "
-	    "batch, edit, watch, trace, elements, groups, consumers, "
+	    "batch, edit, command, command/pipeline, command/multi-exec, "
+	    "watch, trace, elements, groups, consumers, "
 	    "pending, search, sizes, shards, indexes, query and openapi.json");
 }
 

@@ -24,11 +24,21 @@ enum http_resource {
 	HTTP_RESOURCE_CONSOLE, /* /-/ and /-/console/{file} */
 	HTTP_RESOURCE_BROWSE, /* the routes of http_page.h */
 	HTTP_RESOURCE_EDIT, /* /-/edit */
+	HTTP_RESOURCE_BRIDGED, /* the routes below */
 	HTTP_RESOURCE_COUNT
+};
+
+/* The routes of http_bridged.h. */
+enum http_bridged_route {
+	HTTP_BRIDGED_COMMAND, /* /-/command */
+	HTTP_BRIDGED_PIPELINE, /* /-/command/pipeline */
+	HTTP_BRIDGED_TRANSACTION, /* /-/command/multi-exec */
+	HTTP_BRIDGED_ROUTES
 };
 
 struct http_target {
 	enum http_resource resource;
+	enum http_bridged_route route; /* BRIDGED */
 	/*
 	 * KEY: from 1 byte to the limit. CONSOLE: the file's name, if any.
 	 * BROWSE: the path.
@@ -48,6 +58,9 @@ struct http_parameter {
 
 /* Cuts off the scheme and host of a target as proxies get it. */
 struct slice http_target_origin_form(struct slice target);
+
+/* Returns true if the target is /-/command, or is below it. */
+bool http_target_is_command(struct slice target);
 
 /* False, and the problem is set, if the target names nothing. */
 bool http_target_parse(struct slice target, size_t key_bytes_max,

@@ -1,7 +1,7 @@
 $(call library,frontend/redis,\
     reply_estimate.c \
     resp_exec.c resp_preflight.c resp_protocol.c resp_route.c resp_stop.c resp_worker.c \
-    resp_drain.c resp_handover.c resp_pipeline.c resp_queued_reads.c resp_prefix_delete.c small_edits.c commands/resp_prefix.c \
+    resp_bridge.c resp_drain.c resp_handover.c resp_pipeline.c resp_queued_reads.c resp_prefix_delete.c small_edits.c commands/resp_prefix.c \
     admin/resp_acl_log.c admin/resp_client.c admin/resp_client_pause.c \
     admin/resp_config.c admin/resp_config_store.c \
     admin/resp_info.c admin/resp_largest.c \
@@ -88,3 +88,5 @@ $(call unit_tests,frontend/redis,\
     test_small_edits,tests/support/memory)
 $(call unit_tests,frontend/redis,\
     blocking/test_returns,tests/support/sink)
+include frontend/redis/http/module.mk
+MODULES += frontend/redis/http

@@ -21,6 +21,7 @@
 #include "frontend/redis/commands/resp_transaction.h"
 #include "frontend/redis/commands/write_intent.h"
 #include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/resp_bridge.h"
 #include "frontend/redis/resp_drain.h"
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_handover.h"
@@ -473,7 +474,7 @@ resp_fail(
 	struct resp *resp = session->protocol_state;
 
 	resp->is_sent = false;
-	resp->tcp->reader.failure = err->code;
+	resp->tcp->reader.failure = resp->bridge.failure = err->code;
 	if (resp->is_in_multi)
 		resp_exec_fail(err, false, request->out);
 	else if (request->class == REQUEST_WRITE)
@@ -785,5 +786,7 @@ const struct session_protocol redis_cluster_protocol = REDIS_PROTOCOL(
     resp_open_cluster, resp_parse_cluster, resp_answer, resp_reply);
 const struct session_protocol redis_sentinel_protocol = REDIS_PROTOCOL(
     sentinel_open, sentinel_parse, sentinel_answer, listener_reply);
+const struct session_protocol redis_bridge_protocol = REDIS_PROTOCOL(
+    resp_open, resp_bridge_parse, resp_bridge_answer, resp_reply);
 const struct session_protocol redis_listener_protocol =
     REDIS_PROTOCOL(NULL, listener_parse, listener_answer, listener_reply);

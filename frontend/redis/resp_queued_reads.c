@@ -32,7 +32,8 @@ resp_queued_is_eligible(const struct session *session)
 	const struct resp *resp = session->protocol_state;
 	const struct resp_command *command = resp->call.command;
 
-	if (resp->client.muting != RESP_SPEAKS)
+	/* The end of a request of resp_bridge.h is not a command. */
+	if (command == NULL || resp->client.muting != RESP_SPEAKS)
 		return false;
 	if (resp->client.transaction != NULL)
 		return command->kind == KIND_EXEC && resp->is_in_multi &&

@@ -11,6 +11,8 @@ resp_stop_is_new(const struct session *session)
 	const struct resp *resp = session->protocol_state;
 	const struct resp_command *command = resp->call.command;
 
+	if (session->is_bridge)
+		return !resp->bridge.has_served;
 	if (command == NULL)
 		return resp->stat == NULL;
 	return (command->flags & CMD_LOGS_IN) != 0 ||
@@ -24,5 +26,6 @@ resp_stop_is_in_transaction(const struct session *session)
 {
 	const struct resp *resp = session->protocol_state;
 
-	return resp->client.is_watching || resp->client.transaction != NULL;
+	return resp->client.is_watching || resp->client.transaction != NULL ||
+	    resp->bridge.has_client;
 }

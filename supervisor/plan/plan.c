@@ -173,12 +173,16 @@ has_socket(const struct draft *draft)
 	return !is(draft, CONFIG_TCP_SOCKET, "off");
 }
 
-/* Whether there are workers of this role, which clients connect to. */
+/*
+ * Returns true if there are workers of this role. The TCP workers also run the
+ * commands that arrive over HTTP.
+ */
 static bool
 is_served(const struct draft *draft, enum worker_role role)
 {
 	return has_port(draft, roles[role].listener) ||
-	    (role == WORKER_TCP && has_socket(draft));
+	    (role == WORKER_TCP &&
+		(has_socket(draft) || has_port(draft, LISTENER_HTTP)));
 }
 
 static void
@@ -505,8 +509,7 @@ add_first_user(struct draft *draft, unsigned index)
 	    (!has_file && is(draft, CONFIG_PASSWORD, "none")))
 		return;
 	add_text(draft, "first_user", CONFIG_FIRST_USER);
-	if (index > 0 || draft->role == WORKER_EXPORTER ||
-	    (draft->role == WORKER_HTTP && is_served(draft, WORKER_TCP)))
+	if (index > 0 || draft->role != WORKER_TCP)
 		return;
 	if (has_file)
 		add_file(draft, "first_password_file", CONFIG_PASSWORD_FILE);
@@ -583,14 +586,17 @@ add_frontends(struct draft *draft)
 		add_socket(draft, "sink", "sink-0");
 		add_first_user(draft, i);
 		add_shard(draft);
-		if (i == 0 && (!is_http || !is_served(draft, WORKER_TCP)))
+		if (i == 0 && !is_http)
 			settings_add(draft->settings, "janitor", "1");
 		add_u64(draft, "cache_bytes", draft->memory.cache_bytes);
 		add_limits(draft);
 		add_password_limits(draft);
 		add_u64(draft, "park_bytes_max", draft->memory.park_bytes);
 		add_number(draft, "park_timeout_ms", CONFIG_PARK_TIMEOUT);
-		if (!is_http)
+		if (is_http)
+			add_u64(draft, "tcp_workers",
+			    count_workers(draft, CONFIG_TCP_WORKERS));
+		else
 			add_redis(draft);
 		if (is_replicated(draft))
 			add_text(

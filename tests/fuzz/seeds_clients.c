@@ -229,6 +229,19 @@ seed_bodies(void)
 }
 
 static void
+seed_commands(void)
+{
+	static const char *const inputs[] = {
+	    "[\"SET\", \"k\", \"\\u00e9\\ud83d\\ude00\\n\", -1.5e+3, true]",
+	    "[[\"GET\", {\"b64\": \"/w==\"}], [\"PING\"]]",
+	    "*4\r\n:1\r\n*2\r\n$1\r\n\xff\r\n$-1\r\n*0\r\n-ERR no\r\n",
+	};
+
+	for (size_t i = 0; i < sizeof(inputs) / sizeof(inputs[0]); i++)
+		seed_write_text("command_body", inputs[i]);
+}
+
+static void
 seed_users(void)
 {
 	static const char rules[] =
@@ -273,6 +286,7 @@ seeds_clients(void)
 	seed_redis();
 	seed_http();
 	seed_bodies();
+	seed_commands();
 	seed_users();
 	seed_lua();
 }

@@ -16,6 +16,7 @@ extern const struct session_protocol binary_protocol;
 extern const struct session_protocol redis_protocol;
 extern const struct session_protocol redis_cluster_protocol;
 extern const struct session_protocol redis_sentinel_protocol;
+extern const struct session_protocol redis_bridge_protocol;
 /* For clients that subscribe or use CLIENT TRACKING, on either port. */
 extern const struct session_protocol redis_listener_protocol;
 

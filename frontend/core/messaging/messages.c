@@ -378,7 +378,7 @@ static struct peer *
 connect_peer(struct messages *messages, const char *name, enum subscriber whose)
 {
 	struct peer *peer;
-	int fd = front_connect(messages->front, name);
+	int fd = front_connect(messages->front, name, ".bus");
 
 	if (fd < 0)
 		return NULL;

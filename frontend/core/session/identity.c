@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/codec/checksum.h"
 #include "common/handover/state_coder.h"
 #include "common/log/log.h"
@@ -496,6 +498,42 @@ identity_code(struct identity *identity, struct state_coder *coder)
 	secret = state_bytes(coder, secret, SIZE_MAX);
 	if (state_is_restoring(coder))
 		restore_login(identity, &user, secret);
+}
+
+struct identity_login
+identity_describe(const struct identity *identity)
+{
+	struct identity_login login = {.is_operator = identity->is_operator,
+	    .is_certified = identity->is_certified};
+
+	CHECK(!identity->is_expelled);
+	if (identity->user != NULL)
+		login.user = slice_of_string(identity->user->name);
+	if (identity->secret != NULL)
+		login.secret = slice_of_string(identity->secret);
+	return login;
+}
+
+void
+identity_assume(struct identity *identity, const struct identity_login *login)
+{
+	struct known_user user = {0};
+
+	identity_log_out(identity);
+	identity->is_operator = login->is_operator;
+	if (login->user.size == 0)
+		return;
+	text_copy(user.name, sizeof(user.name), login->user);
+	restore_login(identity, &user, login->secret);
+	identity->is_certified = login->is_certified;
+}
+
+void
+identity_revoke(struct identity *identity)
+{
+	forget(identity);
+	identity->is_operator = false;
+	identity->is_expelled = true;
 }
 
 /* Verifies or hashes on a thread. `user` may be NULL. */

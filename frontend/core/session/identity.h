@@ -146,6 +146,24 @@ void identity_log_out(struct identity *identity);
  */
 void identity_code(struct identity *identity, struct state_coder *coder);
 
+/* A login that one worker has verified, and passes to another. */
+struct identity_login {
+	bool is_operator;
+	bool is_certified;
+	struct slice user; /* empty: the client has not logged in */
+	struct slice secret; /* in its stored form */
+};
+
+/* The result is borrowed until the identity changes. */
+struct identity_login identity_describe(const struct identity *identity);
+
+/* Adopts a login, which is checked against its user before its first use. */
+void
+identity_assume(struct identity *identity, const struct identity_login *login);
+
+/* Removes all rights, including those of a client that has not logged in. */
+void identity_revoke(struct identity *identity);
+
 /* Does user_hash() for a change of some user. */
 enum identity_verdict
 identity_hash(struct identity *identity, const struct user *user,

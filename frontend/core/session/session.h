@@ -246,6 +246,7 @@ struct session {
 	enum session_state state;
 	enum session_state rest; /* where it returns to: OPEN or LISTENING */
 	bool is_admitted;
+	bool is_bridge; /* its peer is an HTTP worker: bridge_port.h */
 	bool is_paused; /* CLIENT PAUSE holds its request */
 	bool has_yielded; /* session_turns.h */
 	bool has_ended; /* the client sends no more */

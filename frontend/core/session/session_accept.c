@@ -146,6 +146,19 @@ session_accept_operator(struct stream *stream, void *context)
 	return accept_stream(front, stream, front->role->protocol, true);
 }
 
+void *
+session_accept_bridge(struct stream *stream, void *context)
+{
+	struct front *front = context;
+	struct session *session =
+	    session_create(front, stream, front->role->bridge_protocol, false);
+
+	session->is_bridge = true;
+	session_limits_leave(session);
+	identity_revoke(&session->identity);
+	return session;
+}
+
 bool
 session_make_room(void *context)
 {

@@ -9,7 +9,9 @@ session_limits_enter(struct session *session)
 {
 	struct client_limits *limits = &session->front->client_limits;
 
-	if (client_limits_apply(limits) && !session->identity.is_operator)
+	/* A bridge counts only while it acts for a client. */
+	if (client_limits_apply(limits) && !session->identity.is_operator &&
+	    (!session->is_bridge || stream_has_client(session->stream)))
 		session->address = client_limits_enter(
 		    limits, stream_network(session->stream));
 }
@@ -20,6 +22,15 @@ session_limits_leave(struct session *session)
 	client_limits_leave(session->address);
 	client_limits_leave(session->user);
 	session->address = session->user = NULL;
+}
+
+void
+session_limits_renew(struct session *session)
+{
+	session_limits_leave(session);
+	session_limits_enter(session);
+	session->counted_bytes = stream_received_bytes(session->stream) -
+	    stream_input(session->stream).size;
 }
 
 bool

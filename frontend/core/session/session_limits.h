@@ -19,6 +19,9 @@ struct session;
 void session_limits_enter(struct session *session);
 void session_limits_leave(struct session *session);
 
+/* Counts the session from now on, after its client or the limits changed. */
+void session_limits_renew(struct session *session);
+
 /* Whether more connections come from there than may. */
 bool session_is_surplus(const struct session *session, struct error *err);
 

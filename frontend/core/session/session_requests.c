@@ -27,6 +27,7 @@ static bool
 await(struct session *session, struct request *request, enum answer answer);
 static bool run_read(struct session *session, struct request *request);
 static bool run_write(struct session *session, struct request *request);
+static bool submitted(struct session *session, struct request *request);
 
 /* Accepts no more requests until the last result arrives. Returns false. */
 static bool
@@ -275,11 +276,15 @@ run_read(struct session *session, struct request *request)
 	if (UNLIKELY(verdict != READ_GOES))
 		return not_seen(session, request, verdict, &err);
 	answer = session->protocol->answer(session, request);
-	if (UNLIKELY(answer == ANSWER_AGAIN))
+	if (LIKELY(answer < ANSWER_DENIED))
+		return answered(session, request, answer);
+	if (answer == ANSWER_AGAIN)
 		return go_on_later(session, request);
-	if (UNLIKELY(answer == ANSWER_DENIED))
+	if (answer == ANSWER_DENIED)
 		return deny(session, request);
-	if (UNLIKELY(answer == ANSWER_WRITES)) {
+	if (answer == ANSWER_SUBMITTED)
+		return submitted(session, request);
+	if (answer == ANSWER_WRITES) {
 		request->class = REQUEST_WRITE;
 		return run_write(session, request);
 	}

@@ -51,6 +51,8 @@ void *session_accept_sentinel(struct stream *stream, void *context);
  * Like session_accept(), for the socket that only the node's account can open.
  */
 void *session_accept_operator(struct stream *stream, void *context);
+/* Likewise, for bridge_port.h. The session begins without any rights. */
+void *session_accept_bridge(struct stream *stream, void *context);
 extern const struct stream_handlers session_handlers;
 
 /*

@@ -16,7 +16,7 @@ session_is_passable(const struct session *session)
 
 	if (passing == FRONT_KEEPS_SESSIONS || session->front->pass.is_full ||
 	    session->stream == NULL || session->state == SESSION_LAST ||
-	    !stream_is_passable(session->stream))
+	    session->is_bridge || !stream_is_passable(session->stream))
 		return false;
 	return passing != FRONT_PASSES_REST ||
 	    !session_find_progress(session).needs_messages;

@@ -123,7 +123,7 @@ session_stop_on_closed(struct session *session, enum stream_end why)
 {
 	/* A client that has sent its last request has asked for the close. */
 	session->front->pass.closed += why == STREAM_END_OURS &&
-	    !session->is_passed && !session->has_ended &&
+	    !session->is_passed && !session->has_ended && !session->is_bridge &&
 	    (session->state != SESSION_LAST ||
 		stream_is_encrypted(session->stream));
 }

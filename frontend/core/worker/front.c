@@ -6,6 +6,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/base/arithmetic.h"
 #include "common/ipc/launcher.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/ipc/ipc_socket.h"
@@ -15,8 +16,24 @@
 #include "common/os/path.h"
 #include "common/worker/settings.h"
 #include "frontend/core/store/pin_timer.h"
+#include "frontend/protocol/frame_format.h"
 
 #define HOST_LOG_INTERVAL_MS 10000
+
+/* What a request has beside key and value: its options, words of any case. */
+#define ENTRY_BYTES_SLACK 4096
+
+/* A request may be as large as a batch, and as large as one entry anyway. */
+size_t
+front_command_bytes_max(const struct front *front)
+{
+	const struct front_limits *limits = &front->limits;
+	size_t entry =
+	    limits->key_bytes_max + limits->value_bytes_max + ENTRY_BYTES_SLACK;
+	size_t limit = u64_max(limits->batch_bytes_max, entry);
+
+	return u64_min(limit, FRAME_PAYLOAD_BYTES_MAX);
+}
 
 void
 front_limit_other_hosts(struct front *front)
@@ -109,12 +126,12 @@ front_listen(
 }
 
 int
-front_connect(const struct front *front, const char *worker)
+front_connect(const struct front *front, const char *worker, const char *ending)
 {
 	struct sockaddr_un address;
 	struct error ignored;
 
-	if (find_address(front, worker, ".bus", &address, &ignored) !=
+	if (find_address(front, worker, ending, &address, &ignored) !=
 	    STATUS_OK)
 		return -1;
 	return ipc_socket_connect(&address);

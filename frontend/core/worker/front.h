@@ -35,6 +35,7 @@
 
 struct access_log;
 struct adoption;
+struct bridge_port;
 struct bus;
 struct cold_reads;
 struct connection_share;
@@ -111,6 +112,7 @@ struct front_role {
 	/* Of those at the cluster port, if it has one. */
 	const struct session_protocol *cluster_protocol;
 	const struct session_protocol *sentinel_protocol; /* likewise */
+	const struct session_protocol *bridge_protocol; /* bridge_port.h */
 	struct slice refusal; /* for connections beyond connections_max */
 	const char *host_refusal; /* for those from other hosts: one sentence */
 	/* Pages alone: no store is opened, and nobody logs in. */
@@ -261,6 +263,7 @@ struct front {
 	struct worker *worker;
 	struct listener
 	    *listeners[FRONT_LISTENERS]; /* NULL where there is none */
+	struct bridge_port *bridge_port; /* or NULL */
 	struct connection_share *share; /* NULL: no other has this port */
 	int operator_fd; /* the last one's own socket; -1: there is none */
 	struct log_limiter host_log; /* of refused hosts */
@@ -301,6 +304,9 @@ enum status front_refresh_to(
 /* Call once the reader is open: pin_timer.h. */
 void front_start_pin_timer(struct front *front);
 
+/* Returns the size limit of one request to a TCP worker. */
+size_t front_command_bytes_max(const struct front *front);
+
 /* Applies auth.other_hosts, after auth.access. */
 void front_limit_other_hosts(struct front *front);
 
@@ -326,8 +332,9 @@ const char *front_refusal(struct front *front, const struct stream *stream);
 enum status front_listen(const struct front *front, const char *ending, int *fd,
     struct error *err) MUST_CHECK;
 
-/* To the bus of a worker; -1 with errno if none listens. */
-int front_connect(const struct front *front, const char *worker);
+/* Connects to such a socket of a worker; -1 with errno if none listens. */
+int front_connect(
+    const struct front *front, const char *worker, const char *ending);
 
 /* Whether `file` is such a socket of a worker of that role, and of which. */
 bool front_worker_of(const char *file, const char *role, const char *ending,

@@ -183,6 +183,16 @@ resp_watches_slot(const struct resp_watches *watches)
 	return watches->slot;
 }
 
+uint64_t
+resp_watches_first_sequence(const struct resp_watches *watches)
+{
+	struct slice items = key_items(watches);
+	struct watch watch;
+
+	CHECK(take(&items, &watch));
+	return watch.sequence;
+}
+
 static enum status
 look_up(const struct tcp_store *store, unsigned database, struct slice key,
     uint64_t *sequence, struct error *err)

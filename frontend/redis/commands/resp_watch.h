@@ -56,6 +56,9 @@ resp_watches_encoded(const struct resp_watches *watches, uint32_t *count);
 /* Returns the slot of the watched keys: a value of common/shard/slot.h. */
 int resp_watches_slot(const struct resp_watches *watches);
 
+/* Returns the sequence of the first watched key; 0 if it was absent. */
+uint64_t resp_watches_first_sequence(const struct resp_watches *watches);
+
 /* Whether all keys are as they were. */
 enum status resp_watches_hold(const struct resp_watches *watches,
     const struct tcp_store *store, bool *holds, struct error *err) MUST_CHECK;

@@ -20,6 +20,9 @@ check_flags(struct slice names, unsigned *flags, struct error *err)
 		size_t i = 0;
 
 		(void)text_cut(&names, ',', &flag);
+		/* A hint for Upstash's locks, in its rate limiter's scripts. */
+		if (slice_equal(flag, slice_of_string("allow-key-locking")))
+			continue;
 		while (i < SCRIPT_FLAG_COUNT &&
 		    !slice_equal(flag, slice_of_string(script_flag_names[i])))
 			i++;

@@ -32,7 +32,7 @@ should_disconnect(
 
 	if (resp->client.is_sentinel)
 		return resp->client.is_subscriber;
-	if (session->identity.is_operator ||
+	if (session->identity.is_operator || session->is_bridge ||
 	    resp->client.consistency == CONSISTENCY_LOCAL)
 		return false;
 	if (session->writes.count > 0 && resp->waiter == NULL)

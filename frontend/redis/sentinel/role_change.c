@@ -12,7 +12,7 @@ depends_on_role(const struct resp *resp)
 	const struct session *session = resp->session;
 
 	return session->stream != NULL && !stream_is_ending(session->stream) &&
-	    !session->identity.is_operator &&
+	    !session->identity.is_operator && !session->is_bridge &&
 	    resp->client.consistency != CONSISTENCY_LOCAL;
 }
 

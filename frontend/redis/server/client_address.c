@@ -33,7 +33,10 @@ void
 resp_client_peer(
     const struct session *session, char out[RESP_ADDRESS_BYTES_MAX])
 {
-	print_address(session, getpeername, out);
+	if (stream_has_client(session->stream))
+		stream_peer(session->stream, out);
+	else
+		print_address(session, getpeername, out);
 }
 
 void

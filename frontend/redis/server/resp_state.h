@@ -8,6 +8,7 @@
 
 #include "frontend/redis/commands/resp_deferred.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/protocol/bridge_format.h"
 #include "frontend/redis/protocol/resp_parser.h"
 #include "frontend/core/call/tcp_shared.h"
 
@@ -57,6 +58,18 @@ struct wakeup_barrier {
 	TAILQ_ENTRY(resp) link;
 };
 
+/* For resp_bridge.h: the request of an HTTP worker. */
+struct resp_bridge {
+	bool has_served; /* an earlier request */
+	bool has_client; /* from the head until the end */
+	bool is_transaction;
+	uint8_t database;
+	enum bridge_condition condition;
+	uint64_t sequence;
+	enum status failure; /* of the last command that was not served */
+	struct stream_client client;
+};
+
 struct resp {
 	struct tcp_shared *tcp;
 	struct session *session;
@@ -102,6 +115,7 @@ struct resp {
 	struct save_request *save; /* for which the command waits */
 	struct indexer_query *query; /* likewise */
 	struct catalog_commit *catalog_commit; /* a running FT.CREATE, say */
+	struct resp_bridge bridge;
 };
 
 /* Whether the command at hand may wait for others: it is none of a MULTI. */
@@ -124,7 +138,7 @@ resp_listen(struct resp *resp)
 {
 	bool is_listener = resp->client.is_subscriber || resp->tracker != NULL;
 
-	if (!resp->client.is_sentinel)
+	if (!resp->client.is_sentinel && !resp->session->is_bridge)
 		resp->session->protocol = is_listener ? &redis_listener_protocol
 		    : resp->client.is_cluster         ? &redis_cluster_protocol
 						      : &redis_protocol;

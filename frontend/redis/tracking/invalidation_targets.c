@@ -165,7 +165,7 @@ invalidation_targets_add(struct invalidation_targets *targets, uint64_t number)
 
 		if (session->stream == NULL ||
 		    stream_is_ending(session->stream) || resp == NULL ||
-		    resp->client.id != number)
+		    resp->client.id != number || session->is_bridge)
 			continue;
 		invalidation_targets_mark(targets, resp);
 		return true;

@@ -547,7 +547,7 @@ static void
 one_worker_makes_the_first_user(void)
 {
 	CU_ASSERT_STRING_EQUAL(who_makes_the_first_user(":9090"), "tcp-0");
-	CU_ASSERT_STRING_EQUAL(who_makes_the_first_user("off"), "http-0");
+	CU_ASSERT_STRING_EQUAL(who_makes_the_first_user("off"), "tcp-0");
 }
 
 static void

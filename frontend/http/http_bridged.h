@@ -1,0 +1,29 @@
+/*
+ * http_bridged - the routes that run as Redis commands in a TCP worker. The
+ * program sets their handlers, which are in frontend/redis/http.
+ */
+#ifndef FRONTEND_HTTP_HTTP_BRIDGED_H
+#define FRONTEND_HTTP_HTTP_BRIDGED_H
+
+#include "frontend/core/worker/request.h"
+
+struct bridge;
+struct bridged_call;
+struct front;
+struct http_call;
+struct http_reply;
+struct write_result;
+
+struct http_bridged_routes {
+	struct bridge *(*open)(struct front *front);
+	void (*close)(struct bridge *bridge);
+	/* Submits or refuses the request of a client that is authenticated. */
+	enum answer (*run)(struct http_call *call, struct request *request);
+	void (*reply)(struct bridged_call *bridged,
+	    const struct write_result *result, struct http_reply *reply);
+	void (*close_call)(struct bridged_call *bridged);
+};
+
+extern const struct http_bridged_routes *http_bridged_routes;
+
+#endif

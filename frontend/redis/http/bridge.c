@@ -1,0 +1,473 @@
+#include "frontend/redis/http/bridge.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "common/base/arithmetic.h"
+#include "common/base/mem.h"
+#include "common/base/text.h"
+#include "common/command/limits.h"
+#include "common/loop/loop.h"
+#include "common/worker/settings.h"
+#include "frontend/core/bridge_port.h"
+#include "frontend/core/session/session.h"
+#include "frontend/core/session/session_memory.h"
+#include "frontend/redis/protocol/bridge_format.h"
+
+/* How often a request looks for a worker, or a large reply for memory. */
+#define RETRY_MS 5U
+
+/* A link that was idle for one to two such periods is closed. */
+#define IDLE_MS 5000U
+
+/* So many links may hold more than LARGE_REPLY_BYTES of replies. */
+#define LARGE_LINKS_MAX 2U
+
+#define RECEIVE_BYTES_MIN 4096U
+
+struct bridge_link {
+	struct bridge *bridge;
+	int fd;
+	struct loop_watch *watch;
+	unsigned interest;
+	bool was_used; /* since the last check for idle links */
+	TAILQ_ENTRY(bridge_link) list_link; /* in `idle` or in `paused` */
+	/* Of its exchange, which is NULL while the link is idle: */
+	struct bridge_exchange *exchange;
+	size_t sent_bytes;
+	size_t scanned_bytes;
+	uint64_t awaited_tokens;
+	bool is_accepted;
+	bool is_large;
+	bool is_paused; /* until it may be large */
+};
+
+TAILQ_HEAD(link_list, bridge_link);
+
+struct bridge {
+	struct front *front;
+	unsigned worker; /* the TCP worker for new links */
+	unsigned link_count;
+	unsigned large_count;
+	struct link_list idle; /* the last one used is first */
+	struct link_list paused;
+	TAILQ_HEAD(, bridge_exchange) queue;
+	struct loop_task dispatch;
+	struct loop_timer *retry_timer;
+	struct loop_timer *idle_timer;
+};
+
+static void on_link_ready(void *context, unsigned ready);
+
+/* Links */
+
+static void
+update_interest(struct bridge_link *link)
+{
+	unsigned interest = link->is_paused ? 0 : LOOP_READ;
+
+	if (link->exchange != NULL &&
+	    link->sent_bytes < buffer_size(&link->exchange->request))
+		interest |= LOOP_WRITE;
+	if (interest != link->interest)
+		loop_watch_set(link->watch, interest);
+	link->interest = interest;
+}
+
+static void
+choose_next_worker(struct bridge *bridge)
+{
+	bridge->worker = (bridge->worker + 1) %
+	    (unsigned)settings_u64(bridge->front->settings, "tcp_workers");
+}
+
+/* Links are spread over the workers. Returns NULL if the next one is down. */
+static struct bridge_link *
+open_link(struct bridge *bridge)
+{
+	struct bridge_link *link;
+	int fd;
+
+	choose_next_worker(bridge);
+	fd = bridge_port_connect(bridge->front, bridge->worker);
+	if (fd < 0)
+		return NULL;
+	link = mem_new(sizeof(*link));
+	link->bridge = bridge;
+	link->fd = fd;
+	link->watch =
+	    loop_watch_create(bridge->front->loop, fd, on_link_ready, link);
+	bridge->link_count++;
+	if (!loop_timer_is_running(bridge->idle_timer))
+		loop_timer_start(bridge->idle_timer, IDLE_MS);
+	return link;
+}
+
+/* Makes a link idle, and returns its exchange. */
+static struct bridge_exchange *
+release_link(struct bridge_link *link)
+{
+	struct bridge_exchange *exchange = link->exchange;
+	struct bridge *bridge = link->bridge;
+
+	if (link->is_paused)
+		TAILQ_REMOVE(&bridge->paused, link, list_link);
+	if (link->is_large || !TAILQ_EMPTY(&bridge->queue))
+		loop_defer(bridge->front->loop, &bridge->dispatch);
+	bridge->large_count -= link->is_large;
+	link->is_large = link->is_paused = false;
+	link->exchange = NULL;
+	exchange->link = NULL;
+	TAILQ_INSERT_HEAD(&bridge->idle, link, list_link);
+	return exchange;
+}
+
+static void
+close_idle_link(struct bridge_link *link)
+{
+	TAILQ_REMOVE(&link->bridge->idle, link, list_link);
+	link->bridge->link_count--;
+	loop_watch_close(link->watch);
+	close(link->fd);
+	mem_free(link);
+}
+
+/* Closes a busy link, and returns its exchange. */
+static struct bridge_exchange *
+abort_link(struct bridge_link *link)
+{
+	struct bridge_exchange *exchange = release_link(link);
+
+	close_idle_link(link);
+	return exchange;
+}
+
+static void
+on_idle_check(void *context)
+{
+	struct bridge *bridge = context;
+	struct bridge_link *next = TAILQ_FIRST(&bridge->idle);
+
+	while (next != NULL) {
+		struct bridge_link *link = next;
+
+		next = TAILQ_NEXT(link, list_link);
+		if (link->was_used)
+			link->was_used = false;
+		else
+			close_idle_link(link);
+	}
+	if (bridge->link_count > 0)
+		loop_timer_start(bridge->idle_timer, IDLE_MS);
+}
+
+/* Exchanges */
+
+static uint8_t *
+start_byte(struct bridge_exchange *exchange)
+{
+	return exchange->request.data + exchange->request.start;
+}
+
+static void
+fail_exchange(
+    struct bridge_exchange *exchange, enum status status, const char *reason)
+{
+	(void)error_set(&exchange->error, status, "%s", reason);
+	exchange->on_done(exchange);
+}
+
+static void
+retry_soon(struct bridge *bridge)
+{
+	if (!loop_timer_is_running(bridge->retry_timer))
+		loop_timer_start(bridge->retry_timer, RETRY_MS);
+}
+
+/*
+ * A stopping worker closes its idle links, perhaps while a request is on its
+ * way. Only the absence of a confirmation proves that nothing has run. A read
+ * does without one at first, which saves a packet. Its second attempt has one,
+ * so a read that crashes the worker is not repeated for ever.
+ */
+static void
+on_link_lost(struct bridge_link *link)
+{
+	struct bridge *bridge = link->bridge;
+	bool is_accepted = link->is_accepted;
+	struct bridge_exchange *exchange = abort_link(link);
+
+	if (is_accepted && *start_byte(exchange) == BRIDGE_START_CONFIRMED) {
+		exchange->may_have_run = true;
+		fail_exchange(exchange, STATUS_UNAVAILABLE,
+		    "the connection to the worker that ran the command was "
+		    "lost");
+		return;
+	}
+	*start_byte(exchange) = BRIDGE_START_CONFIRMED;
+	exchange->is_queued = true;
+	TAILQ_INSERT_HEAD(&bridge->queue, exchange, queue_link);
+	retry_soon(bridge);
+}
+
+/* After an error the reading side finds the end, and all replies before it. */
+static void
+send_request(struct bridge_link *link)
+{
+	struct slice rest = text_behind(
+	    buffer_slice(&link->exchange->request), link->sent_bytes);
+	ssize_t size = send(link->fd, rest.data, rest.size, MSG_NOSIGNAL);
+
+	if (size >= 0) {
+		link->sent_bytes += (size_t)size;
+	} else if (errno != EAGAIN && errno != EINTR) {
+		link->sent_bytes += rest.size;
+		(void)shutdown(link->fd, SHUT_WR);
+	}
+	update_interest(link);
+}
+
+static void
+begin_exchange(struct bridge_link *link, struct bridge_exchange *exchange)
+{
+	link->exchange = exchange;
+	link->was_used = true;
+	link->sent_bytes = link->scanned_bytes = 0;
+	link->awaited_tokens = exchange->command_count + 1;
+	link->is_accepted = false;
+	exchange->link = link;
+	buffer_clear(&exchange->replies, LARGE_REPLY_BYTES);
+	send_request(link);
+}
+
+/* A worker that is full or wants a login sends an error, and closes. */
+static enum resp_read
+scan_acceptance(struct bridge_link *link)
+{
+	struct buffer *replies = &link->exchange->replies;
+	struct slice accepted = slice_of_string(BRIDGE_ACCEPTED);
+
+	if (!slice_starts_with(buffer_slice(replies), accepted))
+		return slice_starts_with(accepted, buffer_slice(replies))
+		    ? RESP_READ_INCOMPLETE
+		    : RESP_READ_MALFORMED;
+	link->is_accepted = true;
+	buffer_consume(replies, accepted.size);
+	return RESP_READ_OK;
+}
+
+static enum resp_read
+scan_replies(struct bridge_link *link)
+{
+	enum resp_read read =
+	    link->is_accepted ? RESP_READ_OK : scan_acceptance(link);
+	struct slice all = buffer_slice(&link->exchange->replies);
+	struct slice rest = text_behind(all, link->scanned_bytes);
+	struct resp_token token = {0};
+
+	while (read == RESP_READ_OK && link->awaited_tokens > 0) {
+		read = resp_reply_next(&rest, &token);
+		if (read != RESP_READ_OK)
+			break;
+		link->awaited_tokens--;
+		if (token.type == '*' && token.number > 0)
+			link->awaited_tokens += (uint64_t)token.number;
+	}
+	link->scanned_bytes = all.size - rest.size;
+	/* A worker that ends the connection may send one more error. */
+	return read == RESP_READ_OK && (token.type != ':' || rest.size > 0)
+	    ? RESP_READ_MALFORMED
+	    : read;
+}
+
+/*
+ * Returns true if the link may read on. Large replies take turns, and wait
+ * while the responses that clients have not read use up their quota.
+ */
+static bool
+claim_memory(struct bridge_link *link)
+{
+	struct session *session = link->exchange->session;
+	struct bridge *bridge = link->bridge;
+
+	if (bridge->large_count == LARGE_LINKS_MAX ||
+	    (session->stream != NULL &&
+		!session_reserve_reply(session, LARGE_REPLY_BYTES + 1)))
+		return false;
+	link->is_large = true;
+	bridge->large_count++;
+	return true;
+}
+
+static void
+await_more(struct bridge_link *link)
+{
+	size_t size = buffer_size(&link->exchange->replies);
+
+	if (size > BRIDGE_REPLIES_BYTES_MAX) {
+		link->exchange->may_have_run = true;
+		fail_exchange(abort_link(link), STATUS_LIMITED,
+		    "the reply exceeds 32 MiB: request it in parts");
+	} else if (size > LARGE_REPLY_BYTES && !link->is_large &&
+	    !claim_memory(link)) {
+		link->is_paused = true;
+		TAILQ_INSERT_TAIL(&link->bridge->paused, link, list_link);
+		update_interest(link);
+		retry_soon(link->bridge);
+	}
+}
+
+static void
+receive_replies(struct bridge_link *link)
+{
+	struct bridge_exchange *exchange = link->exchange;
+	struct buffer *replies = &exchange->replies;
+	size_t room = u64_max(RECEIVE_BYTES_MIN, buffer_size(replies));
+	ssize_t size = recv(link->fd, buffer_reserve(replies, room), room, 0);
+
+	if (size < 0 && (errno == EAGAIN || errno == EINTR))
+		return;
+	if (size > 0)
+		buffer_commit(replies, (size_t)size);
+	switch (size > 0 ? scan_replies(link) : RESP_READ_MALFORMED) {
+	case RESP_READ_OK:
+		(void)release_link(link);
+		exchange->on_done(exchange);
+		break;
+	case RESP_READ_INCOMPLETE:
+		await_more(link);
+		break;
+	case RESP_READ_MALFORMED:
+		on_link_lost(link);
+	}
+}
+
+static void
+on_link_ready(void *context, unsigned ready)
+{
+	struct bridge_link *link = context;
+
+	/* Nothing arrives on an idle link but its end. */
+	if (link->exchange == NULL)
+		close_idle_link(link);
+	else if ((ready & LOOP_READ) != 0)
+		receive_replies(link);
+	else
+		send_request(link);
+}
+
+/* The queue */
+
+static void
+resume_paused(struct bridge *bridge)
+{
+	struct bridge_link *next = TAILQ_FIRST(&bridge->paused);
+
+	while (next != NULL) {
+		struct bridge_link *link = next;
+
+		next = TAILQ_NEXT(link, list_link);
+		if (!claim_memory(link))
+			continue;
+		TAILQ_REMOVE(&bridge->paused, link, list_link);
+		link->is_paused = false;
+		update_interest(link);
+	}
+}
+
+static struct bridge_link *
+find_link(struct bridge *bridge)
+{
+	struct bridge_link *link = TAILQ_FIRST(&bridge->idle);
+
+	if (link == NULL)
+		return bridge->link_count < BRIDGE_LINKS_MAX ? open_link(bridge)
+							     : NULL;
+	TAILQ_REMOVE(&bridge->idle, link, list_link);
+	return link;
+}
+
+static void
+dispatch_queue(void *context)
+{
+	struct bridge *bridge = context;
+	uint64_t now_ms = loop_now_ms(bridge->front->loop);
+	struct bridge_exchange *exchange;
+
+	resume_paused(bridge);
+	while ((exchange = TAILQ_FIRST(&bridge->queue)) != NULL) {
+		bool is_late = now_ms >= exchange->deadline_ms;
+		struct bridge_link *link = is_late ? NULL : find_link(bridge);
+
+		if (link == NULL && !is_late)
+			break;
+		TAILQ_REMOVE(&bridge->queue, exchange, queue_link);
+		exchange->is_queued = false;
+		if (link != NULL)
+			begin_exchange(link, exchange);
+		else
+			fail_exchange(exchange, STATUS_UNAVAILABLE,
+			    "no TCP worker has accepted the command in time");
+	}
+	if (!TAILQ_EMPTY(&bridge->queue) || !TAILQ_EMPTY(&bridge->paused))
+		retry_soon(bridge);
+}
+
+void
+bridge_start(struct bridge *bridge, struct bridge_exchange *exchange)
+{
+	struct front *front = bridge->front;
+
+	*start_byte(exchange) =
+	    exchange->only_reads ? BRIDGE_START : BRIDGE_START_CONFIRMED;
+	exchange->error.code = STATUS_OK;
+	exchange->may_have_run = false;
+	exchange->deadline_ms =
+	    loop_now_ms(front->loop) + front->limits.park_ms;
+	exchange->is_queued = true;
+	TAILQ_INSERT_TAIL(&bridge->queue, exchange, queue_link);
+	loop_defer(front->loop, &bridge->dispatch);
+}
+
+void
+bridge_cancel(struct bridge *bridge, struct bridge_exchange *exchange)
+{
+	if (exchange->is_queued)
+		TAILQ_REMOVE(&bridge->queue, exchange, queue_link);
+	exchange->is_queued = false;
+	if (exchange->link != NULL)
+		(void)abort_link(exchange->link);
+}
+
+struct bridge *
+bridge_create(struct front *front)
+{
+	struct bridge *bridge = mem_new(sizeof(*bridge));
+	const char *name = settings_string(front->settings, "name");
+
+	bridge->front = front;
+	bridge->worker = (unsigned)strtoul(strrchr(name, '-') + 1, NULL, 10);
+	TAILQ_INIT(&bridge->idle);
+	TAILQ_INIT(&bridge->paused);
+	TAILQ_INIT(&bridge->queue);
+	bridge->dispatch =
+	    (struct loop_task){.run = dispatch_queue, .context = bridge};
+	bridge->retry_timer =
+	    loop_timer_create(front->loop, dispatch_queue, bridge);
+	bridge->idle_timer =
+	    loop_timer_create(front->loop, on_idle_check, bridge);
+	return bridge;
+}
+
+void
+bridge_close(struct bridge *bridge)
+{
+	while (!TAILQ_EMPTY(&bridge->idle))
+		close_idle_link(TAILQ_FIRST(&bridge->idle));
+	loop_task_cancel(bridge->front->loop, &bridge->dispatch);
+	loop_timer_close(bridge->retry_timer);
+	loop_timer_close(bridge->idle_timer);
+	mem_free(bridge);
+}

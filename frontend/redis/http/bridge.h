@@ -1,0 +1,57 @@
+/*
+ * bridge - an HTTP worker's connections to the TCP workers. Each carries one
+ * request of protocol/bridge_format.h at a time.
+ *
+ * Failure    A request is sent again only if it has not run, or only reads. It
+ *            fails if no worker has accepted it within limits.park_timeout.
+ * Threads    All on the loop's thread.
+ * Limits     BRIDGE_LINKS_MAX requests run at a time, and the others wait.
+ */
+#ifndef FRONTEND_REDIS_HTTP_BRIDGE_H
+#define FRONTEND_REDIS_HTTP_BRIDGE_H
+
+#include <sys/queue.h>
+
+#include "common/base/buffer.h"
+#include "common/base/status.h"
+
+#define BRIDGE_LINKS_MAX 128U
+/* Of all replies to a request. Twice the largest value. */
+#define BRIDGE_REPLIES_BYTES_MAX (32U << 20)
+
+struct bridge;
+struct bridge_link;
+struct front;
+struct session;
+
+/* One request and its replies. The caller owns it, and frees the buffers. */
+struct bridge_exchange {
+	/* Set by the caller: */
+	struct session *session;
+	struct buffer request;
+	uint32_t command_count;
+	bool only_reads;
+	void (*on_done)(struct bridge_exchange *exchange); /* may free it */
+	/* The result: */
+	struct buffer replies; /* after BRIDGE_ACCEPTED */
+	struct error error; /* UNAVAILABLE, or LIMITED for too large a reply */
+	bool may_have_run;
+	/* The bridge's own: */
+	struct bridge_link *link;
+	bool is_queued;
+	uint64_t deadline_ms;
+	TAILQ_ENTRY(bridge_exchange) queue_link;
+};
+
+struct bridge *bridge_create(struct front *front);
+
+/* No exchange may be in progress. */
+void bridge_close(struct bridge *bridge);
+
+/* on_done() is called once, and never before this function has returned. */
+void bridge_start(struct bridge *bridge, struct bridge_exchange *exchange);
+
+/* Ends an exchange without on_done(), if it is in progress. */
+void bridge_cancel(struct bridge *bridge, struct bridge_exchange *exchange);
+
+#endif

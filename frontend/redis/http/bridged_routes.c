@@ -1,0 +1,23 @@
+#include "frontend/redis/http/bridged_routes.h"
+
+#include "frontend/redis/http/command_routes.h"
+
+static enum answer
+run_route(struct http_call *call, struct request *request)
+{
+	static const struct bridged_route *const routes[HTTP_BRIDGED_ROUTES] = {
+	    [HTTP_BRIDGED_COMMAND] = &command_route,
+	    [HTTP_BRIDGED_PIPELINE] = &pipeline_route,
+	    [HTTP_BRIDGED_TRANSACTION] = &transaction_route,
+	};
+
+	return bridged_call_run(routes[call->target.route], call, request);
+}
+
+const struct http_bridged_routes bridged_routes = {
+    .open = bridge_create,
+    .close = bridge_close,
+    .run = run_route,
+    .reply = bridged_call_reply,
+    .close_call = bridged_call_close,
+};

@@ -1,0 +1,135 @@
+/*
+ * The bodies of POST /-/command, and both directions of the bridge. A body of
+ * strings is accepted if and only if jansson accepts it, with the same bytes.
+ * Any reply becomes valid JSON, and a head is encoded as it was decoded.
+ */
+#include <jansson.h>
+
+#include "common/base/check.h"
+#include "frontend/redis/http/command_body.h"
+#include "frontend/redis/protocol/bridge_format.h"
+#include "frontend/redis/protocol/reply_json.h"
+#include "tests/fuzz/fuzz.h"
+
+struct comparison {
+	json_t *parsed; /* NULL if jansson refuses the body */
+	bool is_list;
+	size_t count;
+};
+
+static json_t *
+parse_json(struct slice text, enum json_error_code *code)
+{
+	json_error_t error;
+	json_t *parsed = json_loadb(
+	    (const char *)text.data, text.size, JSON_ALLOW_NUL, &error);
+
+	*code = parsed == NULL ? json_error_code(&error) : json_error_unknown;
+	return parsed;
+}
+
+static bool
+compare_words(void *context, const struct slice *words, uint32_t count,
+    struct http_problem *problem)
+{
+	struct comparison *comparison = context;
+	json_t *command = comparison->is_list
+	    ? json_array_get(comparison->parsed, comparison->count++)
+	    : comparison->parsed;
+
+	CHECK(count > 0);
+	CHECK(command == NULL || json_array_size(command) == count);
+	for (uint32_t i = 0; i < count; i++) {
+		json_t *word = json_array_get(command, i);
+
+		CHECK(!json_is_string(word) ||
+		    slice_equal(words[i],
+			slice_of(json_string_value(word),
+			    json_string_length(word))));
+	}
+	return true;
+}
+
+static bool
+is_array_of_strings(const json_t *array)
+{
+	for (size_t i = 0; i < json_array_size(array); i++)
+		if (!json_is_string(json_array_get(array, i)))
+			return false;
+	return json_array_size(array) > 0;
+}
+
+static void
+decode_body(struct slice body, bool is_list)
+{
+	enum json_error_code code;
+	struct comparison comparison = {parse_json(body, &code), is_list, 0};
+	struct http_problem problem = {0};
+
+	if (command_body_decode(
+		body, is_list, compare_words, &comparison, &problem))
+		/* jansson refuses large numbers and a byte-order mark. */
+		CHECK(comparison.parsed != NULL ||
+		    code == json_error_numeric_overflow ||
+		    body.data[0] == 0xef);
+	else
+		CHECK(problem.status == 400 &&
+		    (is_list || !is_array_of_strings(comparison.parsed)));
+	json_decref(comparison.parsed);
+}
+
+/* The bridge speaks only RESP2. */
+static bool
+is_resp2(struct slice reply)
+{
+	struct resp_token token;
+
+	while (resp_reply_next(&reply, &token) == RESP_READ_OK)
+		if (strchr("+-:$*", token.type) == NULL)
+			return false;
+	return true;
+}
+
+static void
+convert_reply(struct slice input, bool is_base64)
+{
+	struct buffer text = {0};
+	enum json_error_code code;
+	struct slice reply;
+	json_t *parsed;
+
+	if (!resp_reply_take(&input, &reply) || !is_resp2(reply))
+		return;
+	reply_json_append(&text, reply, is_base64);
+	parsed = parse_json(buffer_slice(&text), &code);
+	CHECK(json_is_object(parsed) || code == json_error_stack_overflow);
+	json_decref(parsed);
+	buffer_deinit(&text);
+}
+
+static void
+decode_head(struct slice input)
+{
+	struct buffer encoded = {0};
+	struct bridge_head head;
+	struct slice rest = input;
+
+	if (input.size == 0 || bridge_head_decode(&rest, &head) != RESP_READ_OK)
+		return;
+	bridge_head_encode(&encoded, &head);
+	CHECK(buffer_size(&encoded) == input.size - rest.size);
+	buffer_deinit(&encoded);
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct slice input = slice_of(data, size);
+
+	for (int i = 0; i < 2; i++) {
+		decode_body(input, i == 1);
+		convert_reply(input, i == 1);
+	}
+	decode_head(input);
+	return 0;
+}
