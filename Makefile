@@ -51,7 +51,8 @@ MODULES := common/base common/revision common/executor common/log \
     frontend frontend/write_client frontend/access frontend/core frontend/protocol frontend/client \
     frontend/client/library frontend/kvctl/s3 \
     frontend/search/schema frontend/workers/exporter frontend/http \
-    frontend/binary frontend/redis/protocol frontend/redis/table frontend/redis/search frontend/redis \
+    frontend/binary frontend/redis/protocol frontend/search/transfer \
+    frontend/redis/table frontend/redis/search frontend/redis \
     frontend/redis/search/http frontend/workers/script/lua frontend/workers/script \
     frontend/workers/saver frontend/workers/sharder \
     frontend/search frontend/workers/indexer \

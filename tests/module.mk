@@ -150,9 +150,10 @@ PRELOADED := $(BUILD)/tests/support/nodes/jumping_clock.so \
     $(BUILD)/tests/support/nodes/sync_points.so \
     $(BUILD)/tests/support/disk/cold_disk.so \
     $(BUILD)/tests/support/disk/slow_sync.so
-REDIS_MODULE := $(BUILD)/tests/support/redis/json_stand_in.so
-TEST_PROGRAMS += $(PRELOADED) $(REDIS_MODULE)
-$(PRELOADED) $(REDIS_MODULE): $(BUILD)/%.so: %.c
+REDIS_MODULES := $(BUILD)/tests/support/redis/json_stand_in.so \
+    $(BUILD)/tests/support/redis/search_stand_in.so
+TEST_PROGRAMS += $(PRELOADED) $(REDIS_MODULES)
+$(PRELOADED) $(REDIS_MODULES): $(BUILD)/%.so: %.c
 	@mkdir -p $(@D)
 	$(SAY) LINK $@
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize=%,$(CFLAGS)) -fPIC -shared \

@@ -45,7 +45,7 @@ $(call library,frontend/kvctl,\
     live/live_compare.c live/live_compare_chunks.c live/live_compare_large.c live/live_compare_libraries.c \
     live/live_documents.c live/live_group.c live/live_import.c live/live_report.c live/live_snapshot.c \
     live/live_switch.c live/redis_check.c live/source_check.c \
-    loader/import_documents.c loader/import_run.c loader/import_targets.c \
+    loader/import_documents.c loader/import_indexes.c loader/import_run.c loader/import_targets.c \
     connect/crash_report.c node/backup_claim.c node/doctor.c node/limit_verbs.c node/refused_files.c \
     node/index_verbs.c node/node_verbs.c node/worker_restart.c node/table_verbs.c node/user_verbs.c \
     restore/backup_tar.c restore/history.c restore/list_verbs.c \

@@ -10,6 +10,7 @@
 #include "frontend/kvctl/formats/import_rdb.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
+#include "frontend/search/transfer/index_script.h"
 #include "tests/fuzz/fuzz.h"
 
 #define NOW_MS UINT64_C(1000000000000)
@@ -47,13 +48,36 @@ check_request(const struct frame_request *request)
 		CHECK(elements_check(request->value));
 }
 
+/* RediSearch's data yields only valid scripts. */
+static void
+check_indexes(const struct index_list *indexes)
+{
+	struct slice rest = buffer_slice(&indexes->bytes);
+	struct listed_index index;
+
+	while (index_list_next(&rest, &index)) {
+		struct index_script script;
+		struct arena memory = {0};
+		struct error err;
+
+		if (index_script_parse(index.script, &memory, &script, &err) ==
+		    STATUS_OK)
+			CHECK(slice_equal(script.name, index.name));
+		else
+			CHECK(!index.is_module_data);
+		arena_deinit(&memory);
+	}
+}
+
 /* Appends what is found, as the frames that would be sent. */
 static void
 run(struct slice file, size_t step, struct buffer *seen)
 {
 	struct pieces pieces = {file, step};
+	struct index_list indexes = {0};
 	struct import_rdb *rdb = import_rdb_create(read_piece, &pieces,
-	    &(struct import_rdb_options){.now_ms = NOW_MS});
+	    &(struct import_rdb_options){
+		.now_ms = NOW_MS, .indexes = &indexes});
 	enum import_found found;
 
 	do {
@@ -77,6 +101,9 @@ run(struct slice file, size_t step, struct buffer *seen)
 	} while (found != IMPORT_NOTHING && found != IMPORT_BROKEN &&
 	    buffer_size(seen) < SEEN_BYTES_MAX);
 	import_rdb_close(rdb);
+	check_indexes(&indexes);
+	buffer_append_slice(seen, buffer_slice(&indexes.bytes));
+	index_list_deinit(&indexes);
 }
 
 int

@@ -8,6 +8,7 @@
 #include "frontend/kvctl/formats/import_json.h"
 #include "frontend/kvctl/migration/function_libraries.h"
 #include "frontend/protocol/frame_export.h"
+#include "frontend/search/transfer/index_list.h"
 
 enum pass {
 	PASS_SURVEY,
@@ -129,4 +130,20 @@ export_json_shorten_line(struct buffer *line)
 		return;
 	line->end = line->start + at;
 	buffer_printf(line, "\",\"value\":\"\"}\n");
+}
+
+void
+export_json_add_index(const struct listed_index *index, struct buffer *out)
+{
+	struct buffer key = {0};
+
+	buffer_append_slice(&key, slice_of_string(IMPORT_JSON_INDEX_PREFIX));
+	buffer_append_slice(&key, index->name);
+	begin_line(&(struct frame_export_item){.database = index->database,
+		       .key = buffer_slice(&key)},
+	    out);
+	value_json_append_text(out, "value", index->script);
+	buffer_printf(
+	    out, ",\"deadline_ms\":%d}\n", IMPORT_JSON_INDEX_DEADLINE_MS);
+	buffer_deinit(&key);
 }

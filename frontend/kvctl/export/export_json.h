@@ -16,6 +16,7 @@
 
 struct frame_export_item;
 struct function_library;
+struct listed_index;
 
 /* The state of a large collection. Initially zeroed. */
 struct export_json {
@@ -44,5 +45,8 @@ void export_json_end_pass(struct export_json *json, unsigned pass,
  * and database.
  */
 void export_json_shorten_line(struct buffer *line);
+
+void
+export_json_add_index(const struct listed_index *index, struct buffer *out);
 
 #endif

@@ -2,8 +2,10 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <strings.h>
 #include <unistd.h>
 
+#include "common/base/text.h"
 #include "common/command/limits.h"
 
 #include "frontend/client/failover.h"
@@ -15,6 +17,7 @@
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/connect/redis_login.h"
 #include "frontend/kvctl/connect/stored_indexes.h"
+#include "frontend/kvctl/loader/import_indexes.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/kvctl/migration/redis_address.h"
@@ -48,6 +51,17 @@ on_refused(
 		    "not listed");
 }
 
+static void
+on_index_refused(const struct listed_index *index, const struct error *err)
+{
+	progress_clear();
+	import_print("%sthe search index %.*s of database %u is not exported: "
+		     "%s",
+	    err->code == STATUS_CONFLICT ? "" : "note: ",
+	    TEXT_SHOWN(index->name, ERROR_TEXT_BYTES_MAX), index->database,
+	    err->text);
+}
+
 /* Shows the progress: in the terminal's current line, or as lines of JSON. */
 static void
 show(struct export_run *run)
@@ -60,6 +74,8 @@ show(struct export_run *run)
 		import_print("the target has all keys; following changes");
 	if (now.lacks_libraries && !run->figures.lacks_libraries)
 		export_note_hidden_libraries();
+	if (now.lacks_indexes && !run->figures.lacks_indexes)
+		export_note_hidden_indexes();
 	run->figures = now;
 	if (moment_ms() - run->shown_ms < SHOW_MS)
 		return;
@@ -134,6 +150,10 @@ finish(struct export_run *run)
 		    "the Redis evicted %" PRIu64 " keys during the export; "
 		    "raise its maxmemory, and export again with --replace",
 		    evicted);
+	if (figures.index_conflicts > 0)
+		return kvctl_say(EXIT_REFUSED,
+		    "the Redis has other search indexes of the same names; "
+		    "drop those there, or export no index with --skip MODULE");
 	return figures.refused == 0
 	    ? EXIT_DONE
 	    : kvctl_say(EXIT_REFUSED, "%" PRIu64 " values were left out",
@@ -208,6 +228,10 @@ take_options(const struct kvctl *kvctl, const struct redis_address *address,
 		return error_set(err, STATUS_INVALID,
 		    "--start, --end and --continue are for files; an export to "
 		    "a Redis always resumes where the last one stopped");
+	if (arguments_has(arguments, OPTION_SKIP) &&
+	    strcasecmp(arguments->options[OPTION_SKIP], "MODULE") != 0)
+		return error_set(err, STATUS_INVALID,
+		    "for a running Redis, --skip takes only MODULE");
 	out->database = -1;
 	if (arguments_has(arguments, OPTION_DB))
 		out->database = kvctl->database;
@@ -217,6 +241,8 @@ take_options(const struct kvctl *kvctl, const struct redis_address *address,
 	    ? (unsigned)address->database
 	    : kvctl->database;
 	out->prefix = buffer_slice(&kvctl->keys.prefix);
+	if (import_takes_indexes(kvctl))
+		out->on_index_refused = on_index_refused;
 	if (arguments_has(arguments, OPTION_FROM_NOW))
 		out->start = EXPORT_FROM_NOW;
 	else if (arguments_has(arguments, OPTION_REPLACE))
@@ -237,11 +263,19 @@ export_note_hidden_libraries(void)
 }
 
 void
-export_note_indexes(const struct kvctl *kvctl, int database)
+export_note_hidden_indexes(void)
 {
-	if (stored_indexes_may_exist(*kvctl->node, database))
+	import_print("note: search indexes and their aliases are not exported, "
+		     "because only an administrator may read them");
+}
+
+void
+export_note_skipped_indexes(const struct kvctl *kvctl, int database)
+{
+	if (!import_takes_indexes(kvctl) &&
+	    stored_indexes_may_exist(*kvctl->node, database))
 		import_print("note: search indexes and their aliases are not "
-			     "exported; create them again with FT.CREATE");
+			     "exported, because of the key range or --skip");
 }
 
 enum exit_code
@@ -272,7 +306,7 @@ export_redis_run(const struct kvctl *kvctl)
 		    "an export to a running Redis needs a single shard; export "
 		    "an RDB file instead, with kvctl export FILE.rdb");
 	if (code == EXIT_DONE) {
-		export_note_indexes(kvctl, options.database);
+		export_note_skipped_indexes(kvctl, options.database);
 		/* It outlives a restore, and tracks the history by itself. */
 		node_client_nodes(kvctl)->is_bound = false;
 		options.nodes = node_client_nodes(kvctl);

@@ -44,7 +44,12 @@ enum exit_code export_switch(struct export_run *run);
 /* Says that the export has no function libraries, for lack of rights. */
 void export_note_hidden_libraries(void);
 
-/* Prints a note if the database, or any for -1, has search indexes. */
-void export_note_indexes(const struct kvctl *kvctl, int database);
+void export_note_hidden_indexes(void);
+
+/*
+ * Prints a note if the options leave out the search indexes that the database,
+ * or any for -1, has.
+ */
+void export_note_skipped_indexes(const struct kvctl *kvctl, int database);
 
 #endif

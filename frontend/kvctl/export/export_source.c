@@ -6,9 +6,11 @@
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/export/export_redis.h"
 #include "frontend/kvctl/export/export_writer.h"
+#include "frontend/kvctl/loader/import_indexes.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/kvctl/migration/function_libraries.h"
+#include "frontend/kvctl/migration/index_copy.h"
 #include "frontend/kvctl/migration/node_link.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
@@ -20,6 +22,7 @@ struct attempt {
 	struct export_source *source;
 	const struct selected_shard *shard; /* the current one */
 	bool has_libraries; /* the export includes them */
+	bool has_indexes; /* likewise */
 	struct function_libraries libraries;
 	struct frame_reply reply;
 	bool is_lost; /* it failed, and another attempt may succeed */
@@ -71,6 +74,34 @@ confirm_libraries(struct attempt *attempt, struct error *err)
 	return attempt->is_lost
 	    ? error_set(err, STATUS_BUSY, "a function library has changed")
 	    : status;
+}
+
+/* Any shard may have all of database 0, and so its indexes. */
+static enum status
+copy_indexes(const struct export_source *source, struct error *err)
+{
+	const struct shard_selection *shards = source->shards;
+	int database = arguments_has(source->kvctl->arguments, OPTION_DB)
+	    ? source->kvctl->database
+	    : -1;
+	enum status status = STATUS_OK;
+	struct index_list indexes = {0};
+	bool is_hidden = false;
+
+	for (size_t i = 0; status == STATUS_OK && i < shards->count; i++) {
+		const struct kvctl *kvctl = &shards->shards[i].kvctl;
+		struct node_link node = {.consistency = kvctl->consistency};
+
+		failover_init_like(&node.nodes, node_client_nodes(kvctl));
+		status =
+		    index_copy_list(&node, database, &indexes, &is_hidden, err);
+		node_link_deinit(&node);
+	}
+	if (is_hidden)
+		export_note_hidden_indexes();
+	export_writer_add_indexes(source->writer, &indexes);
+	index_list_deinit(&indexes);
+	return status;
 }
 
 /* Returns true if the shard has the key after which the export resumes. */
@@ -218,6 +249,8 @@ run_attempt(struct attempt *attempt, struct error *err)
 		    : SLICE_EMPTY,
 		&attempt->libraries, err) != STATUS_OK)
 		return err->code;
+	if (attempt->has_indexes && copy_indexes(source, err) != STATUS_OK)
+		return err->code;
 	if (attempt->libraries.is_hidden)
 		export_note_hidden_libraries();
 	for (size_t i = count_remaining(source); i-- > 0;) {
@@ -237,7 +270,9 @@ export_source_read(struct export_source *source, struct error *err)
 	for (unsigned count = 1;; count++) {
 		struct attempt attempt = {.source = source,
 		    .has_libraries = kept_bytes == 0 &&
-			import_takes_libraries(source->kvctl)};
+			import_takes_libraries(source->kvctl),
+		    .has_indexes =
+			kept_bytes == 0 && import_takes_indexes(source->kvctl)};
 		enum status status = run_attempt(&attempt, err);
 
 		function_libraries_deinit(&attempt.libraries);

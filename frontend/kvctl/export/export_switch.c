@@ -117,7 +117,7 @@ take_rest(struct switching *switching, struct error *err)
 				    REST_MS);
 		}
 	} while (wanted != sequence);
-	if (redis_export_libraries(switching->run->export, err) != STATUS_OK)
+	if (redis_export_definitions(switching->run->export, err) != STATUS_OK)
 		return err->code = STATUS_TIMEOUT;
 	switching->run->figures = redis_export_stats(switching->run->export);
 	if (figures->refused > 0)

@@ -3,9 +3,9 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
+#include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/shard/slot_table.h"
 #include "frontend/client/failover.h"
@@ -22,6 +22,7 @@
 #include "frontend/kvctl/formats/import_json.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/shard/shard_selection.h"
+#include "frontend/kvctl/migration/key_range.h"
 #include "frontend/kvctl/migration/redis_address.h"
 #include "frontend/redis/protocol/type_rdb.h"
 
@@ -56,6 +57,7 @@ take_up(struct export *export, struct buffer *line, struct error *err)
 	struct import_json json = {0};
 	struct frame_request last = {0};
 	bool is_in_range;
+	bool is_item;
 
 	if (buffer_size(line) == 0)
 		return STATUS_OK;
@@ -65,9 +67,15 @@ take_up(struct export *export, struct buffer *line, struct error *err)
 		return export_target_truncate(&export->writer.target, 0, err);
 	export_json_shorten_line(line);
 	text.rest = buffer_slice(line);
-	is_in_range =
-	    import_json_next(&json, &text, &last, err) == IMPORT_ITEM &&
-	    kvctl_has_key(kvctl, last.key) &&
+	is_item = import_json_next(&json, &text, &last, err) == IMPORT_ITEM;
+	/* Likewise for search indexes. */
+	if (is_item &&
+	    slice_starts_with(
+		last.key, slice_of_string(IMPORT_JSON_INDEX_PREFIX))) {
+		import_json_deinit(&json);
+		return export_target_truncate(&export->writer.target, 0, err);
+	}
+	is_in_range = is_item && kvctl_has_key(kvctl, last.key) &&
 	    (!arguments_has(kvctl->arguments, OPTION_DB) ||
 		last.database == kvctl->database);
 	if (is_in_range) {
@@ -195,6 +203,9 @@ note_requirements(const struct export_writer *writer)
 		    rdb->version == RDB_VERSION_7_2
 			? "7.2 or later, for its consumer groups"
 			: "7.4 or later, for the deadlines of hash fields");
+	if (writer->has_indexes)
+		import_print("note: Redis and Valkey ignore the file's search "
+			     "indexes; kvctl export redis://HOST creates them");
 	if (writer->has_documents)
 		import_print(
 		    "note: the file needs the JSON module, for its documents");
@@ -285,7 +296,7 @@ run(struct export *export)
 	if (export->writer.target.size_bytes > 0)
 		import_print("note: the rest of the export is from a later "
 			     "snapshot than its beginning");
-	export_note_indexes(&export->shards.shards[0].kvctl,
+	export_note_skipped_indexes(&export->shards.shards[0].kvctl,
 	    arguments_has(kvctl->arguments, OPTION_DB) ? kvctl->database : -1);
 	export->writer.progress.started_ms = moment_ms();
 	status = export_source_read(&export->source, &err);
@@ -303,6 +314,20 @@ run(struct export *export)
 	return finish(export, status, &err);
 }
 
+static bool
+can_skip(struct slice names)
+{
+	struct slice name;
+	bool has_more;
+
+	do {
+		has_more = text_cut(&names, ',', &name);
+		if (!command_names_have("FUNCTION MODULE", name))
+			return false;
+	} while (has_more);
+	return true;
+}
+
 static enum exit_code
 choose_format(struct export *export)
 {
@@ -317,8 +342,8 @@ choose_format(struct export *export)
 	if (format != NULL && !export->writer.is_rdb &&
 	    strcmp(format, "json") != 0)
 		return kvctl_misuse(kvctl, "--format takes json or rdb");
-	if (skip != NULL && strcasecmp(skip, "FUNCTION") != 0)
-		return kvctl_misuse(kvctl, "--skip takes FUNCTION");
+	if (skip != NULL && !can_skip(slice_of_string(skip)))
+		return kvctl_misuse(kvctl, "--skip takes FUNCTION and MODULE");
 	if (server == NULL)
 		return EXIT_DONE;
 	if (strcmp(server, "redis") == 0)
@@ -342,7 +367,7 @@ kvctl_export(const struct kvctl *kvctl)
 		.writer = &export.writer,
 		.database = kvctl->database}};
 	static const enum option of_files[] = {
-	    OPTION_FORMAT, OPTION_FOR, OPTION_SKIP, OPTION_SHARD, OPTION_COUNT};
+	    OPTION_FORMAT, OPTION_FOR, OPTION_SHARD, OPTION_COUNT};
 	enum exit_code code;
 
 	if (redis_address_is_url(export.path)) {

@@ -7,6 +7,7 @@
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/migration/function_libraries.h"
 #include "frontend/redis/protocol/crc64.h"
+#include "frontend/search/transfer/index_list.h"
 
 #define KEY_SHOWN_BYTES 60
 
@@ -79,6 +80,23 @@ export_writer_begin(struct export_writer *writer, struct slice store_id,
 			return err->code;
 	}
 	return STATUS_OK;
+}
+
+void
+export_writer_add_indexes(
+    struct export_writer *writer, const struct index_list *indexes)
+{
+	struct slice rest = buffer_slice(&indexes->bytes);
+	struct listed_index index;
+
+	writer->has_indexes = indexes->count > 0;
+	while (index_list_next(&rest, &index)) {
+		if (writer->is_rdb)
+			rdb_file_append_index(
+			    &writer->output, index.database, index.script);
+		else
+			export_json_add_index(&index, &writer->output);
+	}
 }
 
 static enum status

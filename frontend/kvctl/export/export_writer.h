@@ -14,6 +14,7 @@
 #include "frontend/protocol/frame_export.h"
 
 struct function_libraries;
+struct index_list;
 
 /* Zeroed, except for `is_rdb` and the dialect. */
 struct export_writer {
@@ -25,6 +26,7 @@ struct export_writer {
 	struct progress progress;
 	bool is_unwritable;
 	bool has_documents;
+	bool has_indexes;
 	/* The last LARGE item, whose key is a copy. */
 	struct frame_export_item large;
 	struct buffer large_key;
@@ -42,6 +44,10 @@ enum status export_writer_rewind(struct export_writer *writer,
 enum status
 export_writer_begin(struct export_writer *writer, struct slice store_id,
     const struct function_libraries *libraries, struct error *err) MUST_CHECK;
+
+/* Follows export_writer_begin(). */
+void export_writer_add_indexes(
+    struct export_writer *writer, const struct index_list *indexes);
 
 /* Encodes a VALUE, LARGE, PART or PASS_END, and ignores other kinds. */
 enum status export_writer_add(struct export_writer *writer,

@@ -105,6 +105,7 @@ import_commands_deinit(struct import_commands *commands)
 	resp_parser_deinit(&commands->parser);
 	import_rows_deinit(&commands->rows);
 	buffer_deinit(&commands->document);
+	index_changes_deinit(&commands->index_change);
 }
 
 int
@@ -327,6 +328,19 @@ take_single(struct import_commands *commands, struct import_text *text,
 	return found;
 }
 
+static enum import_found
+take_index_change(struct import_commands *commands, struct import_text *text,
+    struct frame_request *out)
+{
+	index_changes_add(&commands->index_change,
+	    (struct index_change){commands->database,
+		commands->parser.arguments, commands->parser.count});
+	*out = (struct frame_request){.key = commands->parser.arguments[0],
+	    .value = buffer_slice(&commands->index_change.queued)};
+	finish(commands, text);
+	return IMPORT_ITEM;
+}
+
 /* Writes the accumulated data before it consumes another command. */
 static enum import_found
 take_command(struct import_commands *commands, struct import_text *text,
@@ -339,6 +353,8 @@ take_command(struct import_commands *commands, struct import_text *text,
 	    import_rows_take(&commands->rows, out))
 		return import_check(out, err) == STATUS_OK ? IMPORT_ITEM
 							   : IMPORT_WRONG;
+	if (index_change_only_adds(parser->arguments, parser->count))
+		return take_index_change(commands, text, out);
 	return value_type_is_collection(import_rows_type(parser->arguments[0]))
 	    ? take_row(commands, text, err)
 	    : take_single(commands, text, out, err);
@@ -409,6 +425,7 @@ import_commands_next(struct import_commands *commands, struct import_text *text,
 	size_t wanted;
 	enum resp_parsed parsed;
 
+	index_changes_deinit(&commands->index_change);
 	if (commands->next > 0)
 		return take_command(commands, text, out, err);
 	if (text->rest.size == 0)

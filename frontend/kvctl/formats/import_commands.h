@@ -4,7 +4,7 @@
  *
  * Idempotent commands are accepted, because after a failure an import resends
  * whatever may have been lost. So are commands that add elements: see
- * import_rows.h.
+ * import_rows.h. So are those that create or extend a search index.
  *
  * Ownership  The input text may move only after IMPORT_MORE.
  */
@@ -13,6 +13,7 @@
 
 #include "frontend/kvctl/formats/import_item.h"
 #include "frontend/kvctl/formats/import_rows.h"
+#include "frontend/kvctl/migration/index_changes.h"
 #include "frontend/redis/protocol/resp_parser.h"
 
 struct import_commands {
@@ -23,6 +24,7 @@ struct import_commands {
 	size_t size; /* of that command */
 	struct buffer document; /* the value of the latest JSON.SET */
 	struct import_rows rows;
+	struct index_changes index_change; /* the last item, if it is one */
 };
 
 void import_commands_init(struct import_commands *commands, uint64_t now_ms);

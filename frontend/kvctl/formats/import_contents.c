@@ -76,6 +76,12 @@ import_contents_print_losses(const struct import_contents *contents, FILE *file)
 		fprintf(file,
 		    "%10" PRIu64 " items of module data other than keys\n",
 		    contents->module_data);
+	if (contents->lost_indexes.count > 0) {
+		fprintf(file, "%10s such as ", "");
+		output_escaped_to(
+		    file, slice_of_string(contents->lost_indexes.first.text));
+		fputc('\n', file);
+	}
 	while (database >= DATABASES_DEFAULT &&
 	    count_keys(contents, database) == 0)
 		database--;
@@ -99,6 +105,8 @@ import_contents_print(const struct import_contents *contents)
 	if (contents->libraries > 0)
 		printf(
 		    "function libraries: %" PRIu64 "\n", contents->libraries);
+	if (contents->indexes > 0)
+		printf("search indexes: %" PRIu64 "\n", contents->indexes);
 	if (contents->has_commands)
 		printf("commands follow from byte %" PRIu64
 		       ", so the file is an AOF\n",
@@ -135,9 +143,10 @@ import_contents_json(const struct import_contents *contents)
 	/* Programs written for release 0.3.0 read these two. */
 	output_set_number(lost, "consumer_groups", 0);
 	output_set_number(lost, "timed_fields", 0);
-	return json_pack("{s:i, s:o, s:I, s:o}", "rdb_version",
+	return json_pack("{s:i, s:o, s:I, s:I, s:o}", "rdb_version",
 	    (int)contents->version, "keys", keys, "function_libraries",
-	    (json_int_t)contents->libraries, "left_out", lost);
+	    (json_int_t)contents->libraries, "search_indexes",
+	    (json_int_t)contents->indexes, "left_out", lost);
 }
 
 enum status

@@ -14,6 +14,7 @@
 #include "common/command/limits.h"
 #include "common/types/value_type.h"
 #include "frontend/redis/protocol/rdb_file.h"
+#include "frontend/search/transfer/redisearch_rdb.h"
 
 #define IMPORT_MODULES_MAX 16u
 #define IMPORT_WRITER_BYTES 80
@@ -27,6 +28,7 @@ struct import_contents {
 	uint64_t keys[DATABASE_MAX + 1][VALUE_TYPE_MAX + 1];
 	bool has_field_deadlines;
 	uint64_t libraries; /* of functions */
+	uint64_t indexes;
 
 	/* Keys and others that do not come along. */
 	struct import_module {
@@ -35,6 +37,7 @@ struct import_contents {
 	} modules[IMPORT_MODULES_MAX + 1]; /* up to one without keys */
 	uint64_t lost_libraries; /* whose code is unavailable */
 	uint64_t module_data; /* that belongs to no key */
+	struct redisearch_losses lost_indexes; /* a part of that */
 };
 
 void

@@ -46,6 +46,8 @@ struct import_offset {
 	bool is_command; /* which means more than that there is an entry */
 	/* The item is not a write: its value is a function library's code. */
 	bool is_library;
+	/* Nor is this: its value is for index_changes_next(). */
+	bool is_index_change;
 };
 
 /* IMPORT_MORE, or IMPORT_BROKEN if the text ends in the middle of an item. */

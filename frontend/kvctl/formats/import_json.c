@@ -33,6 +33,16 @@ static const char *const missing[] = {
     [COMMA] = "invalid JSON: expected a comma",
 };
 
+bool
+import_json_is_index(const struct frame_request *item)
+{
+	return item->ttl_ms == IMPORT_JSON_INDEX_DEADLINE_MS &&
+	    item->opcode == FRAME_OPCODE_PUT &&
+	    (item->flags & FRAME_TTL_IS_DEADLINE) != 0 &&
+	    slice_starts_with(
+		item->key, slice_of_string(IMPORT_JSON_INDEX_PREFIX));
+}
+
 void
 import_json_deinit(struct import_json *json)
 {

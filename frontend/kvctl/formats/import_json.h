@@ -20,6 +20,16 @@
 /* The member that an entry for a function library has in place of "key". */
 #define IMPORT_JSON_LIBRARY "library"
 
+/*
+ * The entry for a search index has a key with this prefix, this deadline, and a
+ * script as its value. Releases before 0.7.0 skip it as an expired key.
+ */
+#define IMPORT_JSON_INDEX_PREFIX "kvctl:index:"
+#define IMPORT_JSON_INDEX_DEADLINE_MS 1
+
+/* Returns true if the item is such an entry. */
+bool import_json_is_index(const struct frame_request *item);
+
 /* Zeroed but for the time and `whole_bytes_max`: at the beginning. */
 struct import_json {
 	struct import_entry entry;

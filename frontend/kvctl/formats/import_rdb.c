@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "common/base/mem.h"
@@ -27,6 +28,7 @@ struct import_rdb {
 	struct import_rdb_options options;
 	uint64_t key_data; /* modules' metadata of the keys in the filter */
 	uint64_t unread_libraries; /* too large, or hidden from --scan */
+	struct redisearch_losses lost_indexes;
 	struct buffer value; /* the string, or a list that makes a part of it */
 	size_t list_bytes_max;
 	bool goes_on;
@@ -54,6 +56,25 @@ import_rdb_detect(const char *path)
 	return is_one;
 }
 
+static void
+add_index(void *context, uint8_t database, struct slice script)
+{
+	struct import_rdb *rdb = context;
+
+	index_list_add_script(rdb->options.indexes, database, script);
+}
+
+static bool
+read_module_data(void *context, struct rdb_module_reader *parts)
+{
+	struct import_rdb *rdb = context;
+
+	if (strcmp(parts->name, REDISEARCH_TYPE_NAME) != 0)
+		return false;
+	redisearch_rdb_read(parts, rdb->options.indexes, &rdb->lost_indexes);
+	return true;
+}
+
 struct import_rdb *
 import_rdb_create(enum status (*read)(void *context, uint8_t *bytes,
 		      size_t size, size_t *got, struct error *err),
@@ -70,6 +91,11 @@ import_rdb_create(enum status (*read)(void *context, uint8_t *bytes,
 	rdb->file.value.hold_ms = options->now_ms == 0 ? FIELD_HOLD_MS : 0;
 	rdb->list_bytes_max =
 	    options->is_at_once ? WHOLE_BYTES_MAX : PART_BYTES;
+	if (options->indexes != NULL) {
+		rdb->file.on_index = add_index;
+		rdb->file.on_module_data = read_module_data;
+		rdb->file.context = rdb;
+	}
 	rdb_file_init(&rdb->file);
 	return rdb;
 }
@@ -105,8 +131,12 @@ import_rdb_contents(struct import_rdb *rdb)
 	contents->module_data = rdb->key_data;
 	if (!rdb->options.is_keys_only) {
 		contents->lost_libraries = rdb->unread_libraries;
-		contents->module_data += rdb->file.module_data;
+		contents->lost_indexes = rdb->lost_indexes;
+		contents->module_data +=
+		    rdb->file.module_data + rdb->lost_indexes.count;
 	}
+	if (rdb->options.indexes != NULL)
+		contents->indexes = rdb->options.indexes->count;
 	return contents;
 }
 

@@ -15,6 +15,7 @@
 #include "frontend/redis/protocol/rdb_file.h"
 
 struct import_rdb;
+struct index_list;
 
 struct import_rdb_options {
 	/*
@@ -28,6 +29,7 @@ struct import_rdb_options {
 	    struct slice key, uint64_t deadline_ms);
 	const void *context;
 	bool is_keys_only; /* only the losses of keys count */
+	struct index_list *indexes; /* gets the search indexes; may be NULL */
 };
 
 /* Whether there is such a file, by its beginning. */

@@ -153,6 +153,8 @@ import_reader_place(const struct import_reader *reader)
 		place = import_rdb_place(reader->rdb);
 	place.read_bytes = reader->read_bytes - reader->mapped.rest.size;
 	place.is_command = reader->form == IMPORT_FORM_COMMANDS;
+	place.is_index_change =
+	    buffer_size(&reader->commands.index_change.queued) > 0;
 	return place;
 }
 

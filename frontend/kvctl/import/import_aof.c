@@ -12,6 +12,7 @@
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/loader/import_documents.h"
+#include "frontend/kvctl/loader/import_indexes.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/migration/deadline.h"
@@ -232,6 +233,9 @@ write_base(struct aof_import *import)
 	if (!counts.is_whole || counts.wrong > import->errors_max)
 		return kvctl_say(EXIT_REFUSED,
 		    "the base of the AOF was not written completely");
+	/* A resumed import would not read the base again. */
+	if (import_indexes_check(&counts, &err) != STATUS_OK)
+		return kvctl_refuse(&err);
 	import->losses_left -= counts.wrong;
 	import->keys = counts.written;
 	mark.phase = IMPORT_FOLLOWING;

@@ -34,6 +34,13 @@ report_left_out(struct slice key)
 	kvctl_say_bytes("left out, because the source cannot DUMP it: ", key);
 }
 
+static void
+report_index(struct slice name, const struct error *err)
+{
+	import_print("note: the search index %.*s is not imported: %s",
+	    (int)name.size, (const char *)name.data, err->text);
+}
+
 /*
  * The copy is in the directory of --spool, or in the default one. A copy of one
  * database or prefix has its own name, so no other import resumes from it.
@@ -90,6 +97,7 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 		    slice_of_string("DUMP"))
 		? report_left_out
 		: NULL,
+	    .on_index_left_out = report_index,
 	    .on_progress = show,
 	    .context = &progress};
 	struct redis_scan_counts counts;
@@ -113,8 +121,9 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 	status = redis_scan_copy(&options, &counts, err);
 	progress_clear();
 	if (counts.has_indexes)
-		import_print("note: search indexes and their aliases are not "
-			     "imported; create them again with FT.CREATE");
+		import_print("note: search indexes are copied as FT.INFO "
+			     "describes them, without aliases, synonyms, "
+			     "PHONETIC and TEMPORARY");
 	if (status != STATUS_OK || !counts.is_part)
 		return status;
 	out->is_part = true;

@@ -14,6 +14,7 @@
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/formats/import_rdb.h"
 #include "frontend/kvctl/import/import_redis.h"
+#include "frontend/kvctl/loader/import_indexes.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/import/import_scan.h"
 #include "frontend/kvctl/cli/output.h"
@@ -85,6 +86,9 @@ print_summary(
 		if (counts->libraries > 0)
 			output_set_number(
 			    json, "function_libraries", counts->libraries);
+		if (counts->indexes > 0)
+			output_set_number(
+			    json, "search_indexes", counts->indexes);
 		if (options->shard != NULL)
 			output_set_number(
 			    json, "other_shards", counts->foreign);
@@ -101,6 +105,8 @@ print_summary(
 	if (counts->libraries > 0)
 		printf(
 		    ", and %" PRIu64 " function libraries", counts->libraries);
+	if (counts->indexes > 0)
+		printf(", and %" PRIu64 " search indexes", counts->indexes);
 	if (counts->skipped > 0)
 		printf(", %" PRIu64 " written earlier", counts->skipped);
 	if (counts->present > 0)
@@ -154,6 +160,7 @@ write_file(struct import_options *options, struct import_counts *counts)
 	const struct kvctl *kvctl = options->kvctl;
 	enum exit_code code = EXIT_DONE;
 	bool is_aof = false;
+	struct error err;
 
 	if (!options->is_dry_run && !options->goes_on &&
 	    !arguments_has(kvctl->arguments, OPTION_PARTIAL) &&
@@ -175,7 +182,9 @@ write_file(struct import_options *options, struct import_counts *counts)
 	if (counts->is_whole &&
 	    import_report_losses(kvctl, options->contents) != EXIT_DONE)
 		return EXIT_REFUSED;
-	return code;
+	return import_indexes_check(counts, &err) == STATUS_OK
+	    ? code
+	    : kvctl_refuse(&err);
 }
 
 /* Finds a shard that is down before the whole source is read. */

@@ -21,6 +21,8 @@ enter_stream(struct live_import *live, struct error *err)
 	    .targets = &live->targets,
 	    .skipped = live->kvctl->arguments->options[OPTION_SKIP],
 	    .skips_libraries = !live_import_takes_libraries(live),
+	    .skips_indexes = live != live->group->imports ||
+		kvctl_has_key_range(live->kvctl),
 	    .losses_left = &live->losses_left,
 	};
 	const struct import_mark mark = live_import_mark(live);

@@ -6,8 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/shard/slot_table.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/formats/import_contents.h"
+#include "frontend/kvctl/loader/import_indexes.h"
 #include "frontend/kvctl/loader/import_run.h"
 #include "frontend/kvctl/live/live_import.h"
 #include "frontend/kvctl/migration/deadline.h"
@@ -179,6 +181,16 @@ on_written(void *context, const struct progress *progress)
 	live_import_show(live);
 }
 
+/* RediSearch indexes only database 0, which shards cannot search. */
+static bool
+cannot_index(const struct live_import *live)
+{
+	const struct import_target *target = live->targets.targets;
+
+	return target->table != NULL && !target->table->is_whole &&
+	    target->first_database == 0;
+}
+
 /* Reads the whole file without writing, and reports what is not imported. */
 static enum status
 verify_snapshot(struct live_import *live, struct import_options options,
@@ -199,6 +211,11 @@ verify_snapshot(struct live_import *live, struct import_options options,
 	if (import_contents_check_losses(options.contents,
 		live->kvctl->arguments->options[OPTION_SKIP], err) != STATUS_OK)
 		return error_wrap(err, "the node's keys are unchanged");
+	if (counts.module_indexes > 0 && cannot_index(live))
+		return error_set(err, STATUS_INVALID,
+		    "the node's keys are unchanged: database 0 of several "
+		    "shards cannot have the source's search indexes; --skip "
+		    "MODULE accepts that loss");
 	if (counts.wrong > live->errors_max)
 		return error_set(err, STATUS_INVALID,
 		    "%" PRIu64 " keys of the source cannot be imported; the "
@@ -227,6 +244,8 @@ write_snapshot(struct live_import *live, const struct import_options *options,
 		return error_set(err, STATUS_INVALID,
 		    "the snapshot was not written completely; run the same "
 		    "command to resume");
+	if (import_indexes_check(&counts, err) != STATUS_OK)
+		return err->code;
 	import_print("the copy is written: %" PRIu64 " keys in %.1f s",
 	    counts.written, counts.seconds);
 	mark.phase = IMPORT_FOLLOWING;
@@ -255,7 +274,7 @@ live_import_load_snapshot(
 	    .errors_max = live->errors_max,
 	    .holds_deadlines = true,
 	    .scope = &live->scope,
-	    .skips_libraries = live != live->group->imports,
+	    .has_only_keys = live != live->group->imports,
 	    .contents = &contents,
 	    .context = live,
 	    .on_progress = on_written,

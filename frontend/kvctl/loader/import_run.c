@@ -18,6 +18,8 @@
 #include "frontend/kvctl/formats/import_contents.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/progress.h"
+#include "frontend/kvctl/formats/import_json.h"
+#include "frontend/kvctl/loader/import_indexes.h"
 #include "frontend/kvctl/loader/import_targets.h"
 #include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/kvctl/migration/function_libraries.h"
@@ -61,6 +63,7 @@ struct import {
 	struct import_reader *reader;
 	struct import_offset place;
 	uint64_t skipped_libraries;
+	struct import_indexes indexes; /* created last, by every run */
 
 	struct position position;
 	char position_path[PATH_BYTES_MAX]; /* "": too long for one */
@@ -381,6 +384,16 @@ static enum status
 take_item(struct import *import, struct frame_request *request, uint64_t number,
     struct error *err)
 {
+	if (import->place.is_index_change) {
+		buffer_append_slice(
+		    &import->indexes.changes.queued, request->value);
+		return STATUS_OK;
+	}
+	if (import_json_is_index(request)) {
+		index_list_add_script(
+		    &import->indexes.list, request->database, request->value);
+		return STATUS_OK;
+	}
 	if (!import->place.goes_on) {
 		import->parts = 0;
 		import->is_left_out = !is_wanted(import, request, number);
@@ -444,7 +457,7 @@ take_library(struct import *import, struct slice code, struct error *err)
 	const struct import_options *options = import->options;
 	enum status status = STATUS_OK;
 
-	if (options->skips_libraries)
+	if (options->has_only_keys)
 		return STATUS_OK;
 	if (!import_takes_libraries(options->kvctl)) {
 		import->skipped_libraries++;
@@ -529,6 +542,10 @@ take_all(struct import *import, struct error *err)
 	    (target_set_flush(import->options->targets, err) != STATUS_OK ||
 		target_set_check_shards(import->options->targets, err) !=
 		    STATUS_OK))
+		return err->code;
+	if (found == IMPORT_NOTHING &&
+	    import_indexes_write(import->options, &import->indexes,
+		import->database, counts, err) != STATUS_OK)
 		return err->code;
 	counts->is_read = true;
 	counts->is_whole = found == IMPORT_NOTHING;
@@ -637,6 +654,7 @@ run(struct import *import)
 	    {.is_at_once = options->only_absent,
 		.has_key = has_key,
 		.context = options,
+		.indexes = &import->indexes.list,
 		.is_keys_only = kvctl_has_key_range(options->kvctl)}};
 	enum exit_code code = EXIT_DONE;
 	enum status status;
@@ -668,6 +686,8 @@ import_run(const struct import_options *options, struct import_counts *out)
 	*out = (struct import_counts){0};
 	code = run(&import);
 	import_reader_close(import.reader);
+	index_list_deinit(&import.indexes.list);
+	index_changes_deinit(&import.indexes.changes);
 	mem_free(import.results);
 	return code;
 }

@@ -44,7 +44,7 @@ struct import_options {
 	const struct import_scope *scope;
 	/* Selects the keys that this shard serves, after --db. NULL: all. */
 	const struct selected_shard *shard;
-	bool skips_libraries; /* another shard provides them */
+	bool has_only_keys; /* another source has libraries and indexes */
 
 	/* The source still expires the keys (../migration/deadline.h). */
 	bool holds_deadlines;
@@ -59,6 +59,9 @@ struct import_options {
 struct import_counts {
 	uint64_t written;
 	uint64_t libraries; /* of functions, which `written` does not count */
+	uint64_t indexes; /* likewise */
+	uint64_t module_indexes; /* those of them that RediSearch has saved */
+	uint64_t lost_indexes; /* for import_indexes_check() */
 	uint64_t present; /* and left as they were */
 	uint64_t expired; /* and left out */
 	uint64_t foreign; /* of other shards, and left out */

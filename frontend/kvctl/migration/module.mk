@@ -14,6 +14,9 @@ $(call library,frontend/kvctl/migration,\
     export_progress.c\
     function_libraries.c\
     import_mark.c\
+    index_changes.c\
+    index_copy.c\
+    index_info.c\
     json_edit.c\
     key_range.c\
     node_command.c\
@@ -25,6 +28,7 @@ $(call library,frontend/kvctl/migration,\
     redis_export.c\
     redis_export_copy.c\
     redis_export_groups.c\
+    redis_export_indexes.c\
     redis_export_large.c\
     redis_export_libraries.c\
     redis_export_progress.c\
@@ -44,7 +48,7 @@ $(call library,frontend/kvctl/migration,\
     target_stream.c\
     value_digest.c\
     write_gate.c,\
-    common/base common/codec common/document common/os common/shard common/tls common/types common/command frontend/protocol frontend/client frontend/redis/protocol frontend/redis/table,-lcrypto)
+    common/base common/codec common/document common/os common/shard common/tls common/types common/command frontend/protocol frontend/client frontend/redis/protocol frontend/redis/table frontend/search/transfer,-lcrypto)
 $(call unit_tests,frontend/kvctl/migration,\
     test_retries\
     test_change_set\

@@ -23,7 +23,7 @@
 
 #define WAIT_MS 100
 #define SAVE_MS 200
-#define LIBRARIES_POLL_MS 1000
+#define DEFINITIONS_POLL_MS 1000
 
 static void
 on_refused(
@@ -75,6 +75,8 @@ stop(struct redis_export *export)
 	change_set_clear(&export->deletions);
 	export->sweep.is_on = false;
 	export->libraries.is_sent = false;
+	export->indexes.is_sent = false;
+	export->polled_ms = 0;
 }
 
 void
@@ -85,6 +87,7 @@ redis_export_close(struct redis_export *export)
 	stop(export);
 	buffer_deinit(&export->sweep.keys);
 	function_libraries_deinit(&export->libraries.sent);
+	redis_export_indexes_deinit(&export->indexes);
 	failover_deinit(&export->told_by);
 	node_link_deinit(&export->node);
 	buffer_deinit(&export->target.mark_key);
@@ -349,6 +352,17 @@ send_values(struct redis_export *export, struct error *err)
 
 /* Steps */
 
+enum status
+redis_export_definitions(struct redis_export *export, struct error *err)
+{
+	if (redis_export_require_target(export, err) != STATUS_OK ||
+	    redis_export_libraries(export, err) != STATUS_OK ||
+	    redis_export_indexes(export, err) != STATUS_OK)
+		return err->code;
+	export->polled_ms = moment_ms();
+	return STATUS_OK;
+}
+
 static bool
 is_sent(const struct redis_export *export)
 {
@@ -363,10 +377,9 @@ turn(struct redis_export *export, bool *is_current, struct error *err)
 		export->reached = export->then;
 	export->is_sending = false;
 	change_set_clear(&export->sending);
-	if ((!export->libraries.is_sent ||
-		moment_ms() - export->libraries.polled_ms >=
-		    LIBRARIES_POLL_MS) &&
-	    redis_export_libraries(export, err) != STATUS_OK)
+	if ((export->polled_ms == 0 ||
+		moment_ms() - export->polled_ms >= DEFINITIONS_POLL_MS) &&
+	    redis_export_definitions(export, err) != STATUS_OK)
 		return err->code;
 	if (moment_ms() - export->saved_ms >= SAVE_MS &&
 	    redis_export_save(export, err) != STATUS_OK)

@@ -21,6 +21,7 @@
 #include "common/base/status.h"
 
 struct failover;
+struct listed_index;
 struct redis_address;
 struct redis_export;
 
@@ -46,6 +47,9 @@ struct redis_export_options {
 	/* Gets each value that the Redis cannot store, and their count. */
 	void (*on_refused)(uint64_t count, unsigned database, struct slice key,
 	    struct slice reason);
+	/* Gets each search index that the Redis refuses. NULL: copies none. */
+	void (*on_index_refused)(
+	    const struct listed_index *index, const struct error *err);
 };
 
 /*
@@ -60,10 +64,12 @@ struct redis_export_stats {
 	uint64_t deleted;
 	uint64_t bytes; /* of values */
 	uint64_t refused; /* values */
+	uint64_t index_conflicts; /* the Redis has another definition */
 	/* The lag. It does not cover a copy in progress. */
 	uint64_t behind_ms;
 	bool is_copying; /* all keys are gone over */
 	bool lacks_libraries; /* the node refuses to list its functions */
+	bool lacks_indexes; /* or its search indexes */
 	bool lacks_replicas; /* the last step failed with NOREPLICAS */
 	/* Writes up to this one are there, unless it copies. */
 	uint64_t sequence;
@@ -80,10 +86,10 @@ enum status redis_export_step(struct redis_export *export, bool *is_current,
     struct error *err) MUST_CHECK;
 
 /*
- * Copies the function libraries now, as the steps do every second. An export of
- * a prefix copies none.
+ * Copies the function libraries and the search indexes now, as the steps do
+ * every second. An export of a prefix copies no library.
  */
-enum status redis_export_libraries(
+enum status redis_export_definitions(
     struct redis_export *export, struct error *err) MUST_CHECK;
 
 /* Saves the position now. After OK, the Redis has all that was counted. */

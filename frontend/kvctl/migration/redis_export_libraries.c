@@ -3,7 +3,6 @@
  * loads those that differ into the target. It deletes a library there only if
  * it has seen that library on the node, or with --replace for all databases.
  */
-#include "frontend/client/moment.h"
 #include "frontend/kvctl/migration/redis_client.h"
 #include "frontend/kvctl/migration/redis_export_private.h"
 
@@ -105,11 +104,9 @@ redis_export_libraries(struct redis_export *export, struct error *err)
 
 	if (export->options.prefix.size > 0)
 		return STATUS_OK;
-	if (redis_export_require_target(export, err) != STATUS_OK ||
-	    node_link_run(&export->node, function_libraries_read, &ours, err) !=
-		STATUS_OK)
+	if (node_link_run(&export->node, function_libraries_read, &ours, err) !=
+	    STATUS_OK)
 		return err->code;
-	state->polled_ms = moment_ms();
 	export->figures.lacks_libraries = ours.is_hidden;
 	if (ours.is_hidden) {
 		state->is_sent = true;

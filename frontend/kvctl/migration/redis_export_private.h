@@ -13,6 +13,7 @@
 #include "frontend/kvctl/migration/redis_export.h"
 #include "frontend/kvctl/migration/redis_target.h"
 #include "frontend/kvctl/migration/value_digest.h"
+#include "frontend/search/transfer/index_list.h"
 
 /* Where the deletion of ranges is. */
 struct export_sweep {
@@ -39,7 +40,13 @@ struct export_large {
 struct export_libraries {
 	struct function_libraries sent; /* what the node had at the last poll */
 	bool is_sent; /* on the current connection to the target */
-	uint64_t polled_ms;
+};
+
+/* The search indexes: redis_export_indexes.c. */
+struct export_indexes {
+	struct index_list seen; /* what the node had at the last poll */
+	struct index_list written; /* those of them that the target has taken */
+	bool is_sent; /* on the current connection to the target */
 };
 
 /* New changes are coalesced while the previous ones are being sent. */
@@ -61,6 +68,8 @@ struct redis_export {
 	struct export_sweep sweep;
 	struct export_large large;
 	struct export_libraries libraries;
+	struct export_indexes indexes;
+	uint64_t polled_ms; /* for both; 0: not on this connection */
 	struct export_progress
 	    now; /* with `changes`, all is known up to here */
 	struct export_progress then; /* the same with `sending` */
@@ -108,6 +117,14 @@ void redis_export_note(
 enum status redis_export_read(struct redis_export *export, unsigned database,
     struct slice keys, uint32_t count, uint8_t flags, struct frame_reply *out,
     struct error *err) MUST_CHECK;
+
+/* -- The parts of redis_export_definitions() -- */
+
+enum status redis_export_libraries(
+    struct redis_export *export, struct error *err) MUST_CHECK;
+enum status
+redis_export_indexes(struct redis_export *export, struct error *err) MUST_CHECK;
+void redis_export_indexes_deinit(struct export_indexes *indexes);
 
 /* -- redis_export_large.c -- */
 

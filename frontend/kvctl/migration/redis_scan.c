@@ -12,6 +12,7 @@
 #include "common/types/value_module.h"
 #include "frontend/kvctl/migration/cluster_layout.h"
 #include "frontend/kvctl/migration/function_libraries.h"
+#include "frontend/kvctl/migration/index_info.h"
 #include "frontend/kvctl/migration/redis_client.h"
 #include "frontend/kvctl/migration/redis_connect.h"
 #include "frontend/kvctl/migration/redis_export.h"
@@ -47,6 +48,7 @@ struct scan {
 	const struct redis_scan_options *options;
 	struct redis_client *client;
 	char run_id[RUN_ID_BYTES];
+	bool is_node; /* the source is a kvstore */
 	struct file *file;
 	struct buffer output; /* the next bytes of the file */
 	struct buffer undumped; /* the keys of a round that have no DUMP */
@@ -269,6 +271,7 @@ connect_server(struct scan *scan, struct error *err)
 		    "the source restarted during the scan; run the import "
 		    "again");
 	text_copy(scan->run_id, sizeof(scan->run_id), id);
+	scan->is_node = redis_info_find(info, "kvstore_version").size > 0;
 	scan->libraries = redis_info_number(info, "number_of_libraries");
 	scan->counts->is_part = redis_info_is(info, "cluster_enabled", "1") &&
 	    !has_all_slots(scan->client);
@@ -298,22 +301,58 @@ copy_next(struct scan *scan, uint64_t *cursor, struct error *err)
 	return status;
 }
 
+static enum status
+copy_index(struct scan *scan, unsigned database, struct slice name,
+    struct buffer *out, struct error *err)
+{
+	struct buffer script = {0};
+	enum status status = index_info_read(scan->client, name, &script, err);
+
+	if (status == STATUS_OK)
+		rdb_file_append_index(out, database, buffer_slice(&script));
+	else if (status == STATUS_INVALID)
+		scan->options->on_index_left_out(name, err);
+	scan->counts->has_indexes |= status == STATUS_OK;
+	buffer_deinit(&script);
+	return status == STATUS_INVALID ? STATUS_OK : status;
+}
+
 /* A server without search refuses the command, which is no failure. */
 static enum status
-look_for_indexes(struct scan *scan, struct error *err)
+copy_indexes(struct scan *scan, unsigned database, struct error *err)
 {
+	enum status status = STATUS_OK;
 	const struct redis_reply *reply;
+	struct buffer names = {0};
+	struct buffer out = {0};
+	struct slice rest;
+	struct slice name;
 
+	/* RediSearch lists the indexes of database 0 in every database. */
+	if (database != 0 && !scan->is_node)
+		return STATUS_OK;
 	redis_client_send_line(scan->client, "FT._LIST");
-	if (redis_server_receive(scan->client, &reply, err) == STATUS_OK)
-		scan->counts->has_indexes |= reply->count > 0;
-	return reply != NULL ? STATUS_OK : err->code;
+	if (redis_server_receive(scan->client, &reply, err) != STATUS_OK)
+		return reply != NULL ? STATUS_OK : err->code;
+	for (uint32_t i = 1; i < reply->span; i++)
+		sized_append(&names, reply[i].text);
+	rest = buffer_slice(&names);
+	while (status == STATUS_OK && sized_take(&rest, &name))
+		status = copy_index(scan, database, name, &out, err);
+	if (status == STATUS_OK) {
+		buffer_append_slice(&scan->output, buffer_slice(&out));
+		status = write_out(scan, err);
+	}
+	buffer_deinit(&names);
+	buffer_deinit(&out);
+	return status;
 }
 
 static enum status
 copy_database(struct scan *scan, unsigned database, struct error *err)
 {
 	struct retries retries = {0};
+	bool has_indexes = false;
 	uint64_t cursor = 0;
 
 	rdb_file_append_database(&scan->output, database);
@@ -324,8 +363,10 @@ copy_database(struct scan *scan, unsigned database, struct error *err)
 			connect_server(scan, err) != STATUS_OK) ||
 		    redis_server_select(scan->client, database, err) !=
 			STATUS_OK ||
-		    look_for_indexes(scan, err) != STATUS_OK)
+		    (!has_indexes &&
+			copy_indexes(scan, database, err) != STATUS_OK))
 			continue;
+		has_indexes = true;
 		while (copy_next(scan, &cursor, err) == STATUS_OK) {
 			if (cursor == 0)
 				return STATUS_OK;

@@ -24,7 +24,7 @@ struct redis_scan_counts {
 	uint64_t keys;
 	uint64_t bytes; /* of the file */
 	bool is_part; /* of a Redis Cluster, whose other nodes have more */
-	bool has_indexes; /* the source does, and the file does not */
+	bool has_indexes; /* which the file has as FT.INFO describes them */
 };
 
 struct redis_scan_options {
@@ -36,6 +36,8 @@ struct redis_scan_options {
 	struct slice prefix; /* of the keys; empty: all */
 	/* Receives each key that DUMP refuses. NULL: such a key is an error. */
 	void (*on_left_out)(struct slice key);
+	/* Gets each index whose FT.INFO the source refuses. */
+	void (*on_index_left_out)(struct slice name, const struct error *err);
 	/* Called after each write to the file. */
 	void (*on_progress)(
 	    void *context, const struct redis_scan_counts *counts);

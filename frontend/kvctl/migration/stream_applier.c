@@ -12,6 +12,7 @@
 #include "common/command/limits.h"
 #include "frontend/kvctl/migration/document_reader.h"
 #include "frontend/kvctl/migration/edit_commands.h"
+#include "frontend/kvctl/migration/index_changes.h"
 #include "frontend/kvctl/migration/json_edit.h"
 #include "frontend/kvctl/migration/redis_client.h"
 #include "frontend/kvctl/migration/target_marks.h"
@@ -53,6 +54,8 @@ struct stream_applier {
 	struct target_stream *first_written; /* or NULL */
 	bool is_split; /* it writes keys of another target too */
 	size_t edit_count;
+	struct index_changes index_changes;
+	bool has_flush;
 	uint64_t taken;
 	struct left_out left_out[LEFT_OUT_MAX];
 };
@@ -97,6 +100,7 @@ stream_applier_close(struct stream_applier *applier)
 	for (unsigned i = 0; i < applier->count; i++)
 		target_stream_deinit(&applier->streams[i]);
 	mem_free(applier->streams);
+	index_changes_deinit(&applier->index_changes);
 	node_command_deinit(&applier->made);
 	resp_parser_deinit(&applier->parser);
 	mem_free(applier);
@@ -504,6 +508,7 @@ add_change(struct stream_applier *applier, const struct stream_command *command,
 	struct slice name = command->words[0];
 	enum command_use use = node_command_make(
 	    made, &set->scope, applier->database, applier->horizon_ms, command);
+	bool is_flush;
 	bool is_edit;
 
 	applier->state.holds_fields = made->timed.holds_fields;
@@ -517,7 +522,9 @@ add_change(struct stream_applier *applier, const struct stream_command *command,
 	if (use != COMMAND_WRITTEN)
 		return refuse_command(
 		    applier, name, "also affects keys outside the import", err);
-	if (set->is_sharded && command_names_have("FLUSHALL FLUSHDB", name))
+	is_flush = command_names_have("FLUSHALL FLUSHDB", name);
+	applier->has_flush |= is_flush;
+	if (set->is_sharded && is_flush)
 		return flush_databases(applier, false, err);
 	is_edit = json_command_edits(made->words, made->count);
 	/* An import without documents causes no refusals in the node's log. */
@@ -534,6 +541,31 @@ add_change(struct stream_applier *applier, const struct stream_command *command,
 		if (set->targets[i].takes_libraries)
 			target_stream_add(
 			    &applier->streams[i], made->words, made->count);
+	return STATUS_OK;
+}
+
+static enum status
+take_index_change(struct stream_applier *applier,
+    const struct stream_command *command, struct error *err)
+{
+	int only = applier->options.targets->scope.database;
+
+	if (only >= 0 && only != applier->database)
+		return STATUS_OK;
+	if (applier->options.skips_indexes) {
+		leave_out(applier, command->words[0]);
+		return STATUS_OK;
+	}
+	if (node_database(applier) > (int)DATABASE_MAX)
+		return refuse_command(applier, command->words[0],
+		    "is for a database that the node lacks", err);
+	/* The flush is committed later, and would delete the index. */
+	if (applier->has_flush)
+		return refuse_command(applier, command->words[0],
+		    "follows a flush in its transaction", err);
+	index_changes_add(&applier->index_changes,
+	    (struct index_change){(uint8_t)node_database(applier),
+		command->words, command->count});
 	return STATUS_OK;
 }
 
@@ -573,16 +605,27 @@ take(struct stream_applier *applier, const struct stream_command *command,
 		leave_out(applier, name);
 		return STATUS_OK;
 	}
-	return add_change(applier, command, err);
+	return index_change_is(command->words, command->count)
+	    ? take_index_change(applier, command, err)
+	    : add_change(applier, command, err);
 }
 
 static enum status
 add(struct stream_applier *applier, const struct stream_command *command,
     struct error *err)
 {
-	bool is_full = false;
+	bool changes_indexes;
+	bool is_full;
 
 	if (take(applier, command, err) != STATUS_OK)
+		return err->code;
+	changes_indexes = !applier->state.is_in_multi &&
+	    buffer_size(&applier->index_changes.queued) > 0;
+	if (changes_indexes &&
+	    (stream_applier_flush(applier, err) != STATUS_OK ||
+		index_changes_apply(&applier->index_changes,
+		    applier->options.targets, applier->streams,
+		    err) != STATUS_OK))
 		return err->code;
 	applier->position = command->position;
 	if (applier->state.is_in_multi)
@@ -594,10 +637,15 @@ add(struct stream_applier *applier, const struct stream_command *command,
 	applier->first_written = NULL;
 	applier->is_split = false;
 	applier->edit_count = 0;
+	applier->has_flush = false;
 	applier->state.position = applier->position;
 	applier->state.database = applier->database;
-	for (unsigned i = 0; i < applier->count; i++)
+	/* The mark must pass each change of indexes before the next one. */
+	is_full = changes_indexes;
+	for (unsigned i = 0; i < applier->count; i++) {
+		applier->streams[i].is_mark_due |= changes_indexes;
 		is_full |= target_stream_end_unit(&applier->streams[i]);
+	}
 	if (stream_applier_store_documents(applier, err) != STATUS_OK)
 		return err->code;
 	return is_full ? stream_applier_flush(applier, err) : STATUS_OK;

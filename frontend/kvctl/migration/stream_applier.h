@@ -34,6 +34,7 @@ struct stream_applier_options {
 	struct document_reader *reader; /* NULL: there is no source to read */
 	const char *skipped; /* names with commas between; NULL: none */
 	bool skips_libraries; /* leaves out FUNCTION */
+	bool skips_indexes; /* leaves out the commands of index_changes.h */
 	bool is_aof; /* which has annotations such as "#TS:1700000000" */
 	/* Refused commands that may still be skipped, each with its MULTI. */
 	uint64_t *losses_left;

@@ -1,7 +1,9 @@
 #include "frontend/redis/protocol/rdb_file.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/codec/decimal.h"
 #include "common/codec/integer.h"
@@ -34,6 +36,7 @@ enum opcode {
 /* Of a remark that is kept. */
 #define REMARK_BYTES_MAX 64
 #define STORE_ID_FIELD "kvstore-id"
+#define INDEX_FIELD "kvstore-index-" /* and the database */
 
 void
 rdb_file_init(struct rdb_file *file)
@@ -115,15 +118,22 @@ begin(struct rdb_file *file, struct error *err)
 
 /* The search module may save its counts of indexes even if they are zero. */
 static bool
-skip_module_data(struct rdb_file *file)
+take_module_data(struct rdb_file *file)
 {
+	struct rdb_module_reader parts;
 	bool is_empty;
+	bool is_read;
+	uint64_t id;
 
-	/* The module's ID, and whether the data precedes the keys. */
-	if (!rdb_skip_sizes(&file->rdb, 3) ||
-	    !rdb_module_skip_data(&file->rdb, &is_empty))
+	/* The two sizes say whether the data precedes the keys. */
+	if (!rdb_take_size(&file->rdb, &id) || !rdb_skip_sizes(&file->rdb, 2))
 		return false;
-	file->module_data += !is_empty;
+	rdb_module_reader_init(&parts, &file->rdb, id);
+	is_read = file->on_module_data != NULL &&
+	    file->on_module_data(file->context, &parts);
+	if (!rdb_module_skip_rest(&parts, &is_empty))
+		return false;
+	file->module_data += !is_read && !is_empty;
 	return true;
 }
 
@@ -156,8 +166,18 @@ take_remark(struct rdb_file *file)
 	bool is_writer = slice_equal(name, slice_of_string("redis-ver")) ||
 	    slice_equal(name, slice_of_string("valkey-ver"));
 	bool is_time = slice_equal(name, slice_of_string("ctime"));
+	uint64_t database;
 
-	if (is_right && is_writer) {
+	if (is_right && file->on_index != NULL &&
+	    text_take(&name, INDEX_FIELD) &&
+	    decimal_parse_up_to(name, UINT8_MAX, &database)) {
+		buffer_clear(&remark, SIZE_MAX);
+		is_right =
+		    rdb_take_string(&file->rdb, file->value.bytes_max, &remark);
+		if (is_right)
+			file->on_index(file->context, (uint8_t)database,
+			    buffer_slice(&remark));
+	} else if (is_right && is_writer) {
 		buffer_append_byte(&remark, ' ');
 		is_right =
 		    rdb_take_string(&file->rdb, REMARK_BYTES_MAX, &remark);
@@ -213,7 +233,7 @@ take_opcode(struct rdb_file *file, uint8_t opcode)
 		return rdb_take_string(
 		    &file->rdb, file->value.bytes_max, &file->library);
 	case OPCODE_MODULE:
-		return skip_module_data(file);
+		return take_module_data(file);
 	case OPCODE_IDLE:
 		return rdb_skip_sizes(&file->rdb, 1);
 	case OPCODE_FREQUENCY:
@@ -330,6 +350,18 @@ rdb_file_append_store_id(struct buffer *out, struct slice id)
 	buffer_append_byte(out, OPCODE_REMARK);
 	rdb_append_bytes(out, slice_of_string(STORE_ID_FIELD));
 	rdb_append_bytes(out, id);
+}
+
+void
+rdb_file_append_index(
+    struct buffer *out, unsigned database, struct slice script)
+{
+	char name[REMARK_BYTES_MAX];
+
+	snprintf(name, sizeof(name), INDEX_FIELD "%u", database);
+	buffer_append_byte(out, OPCODE_REMARK);
+	rdb_append_bytes(out, slice_of_string(name));
+	rdb_append_bytes(out, script);
 }
 
 void

@@ -29,6 +29,11 @@
  */
 struct rdb_file {
 	size_t key_bytes_max;
+	/* Optional. Gets what rdb_file_append_index() has written. */
+	void (*on_index)(void *context, uint8_t database, struct slice script);
+	/* Optional. Returns true if it reads this data outside of keys. */
+	bool (*on_module_data)(void *context, struct rdb_module_reader *parts);
+	void *context;
 	struct rdb_input input;
 	struct rdb rdb;
 	unsigned version; /* 0: the beginning was not read */
@@ -80,6 +85,13 @@ uint64_t rdb_file_offset(const struct rdb_file *file);
 
 /* Names the store whose data follows. Redis and Valkey ignore this field. */
 void rdb_file_append_store_id(struct buffer *out, struct slice id);
+
+/*
+ * Appends the script of a search index as an auxiliary field. Redis and Valkey
+ * ignore it, whereas the data of a module that they lack would stop them.
+ */
+void rdb_file_append_index(
+    struct buffer *out, unsigned database, struct slice script);
 
 /* Appends the field ctime. */
 void rdb_file_append_time(struct buffer *out, int64_t created_s);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
+#include "common/codec/integer.h"
 #include "common/types/opaque.h"
 #include "common/types/value_module.h"
 
@@ -22,6 +23,7 @@ enum module_part {
 	PART_FLOAT = 3,
 	PART_DOUBLE = 4,
 	PART_STRING = 5,
+	PART_MALFORMED, /* not a tag of the format */
 };
 
 void
@@ -106,31 +108,110 @@ rdb_module_take(struct rdb *rdb, uint64_t id, size_t bytes_max,
 bool
 rdb_module_skip(struct rdb *rdb)
 {
+	struct rdb_module_reader reader;
 	bool is_empty;
 
-	return rdb_module_skip_data(rdb, &is_empty);
+	rdb_module_reader_init(&reader, rdb, 0);
+	return rdb_module_skip_rest(&reader, &is_empty);
+}
+
+/* `is_valid` says whether the contents of the previous part could be read. */
+static void
+take_tag(struct rdb_module_reader *reader, bool is_valid)
+{
+	if (!is_valid || !rdb_take_size(reader->rdb, &reader->next))
+		reader->next = PART_MALFORMED;
+	reader->has_failed |= reader->next > PART_STRING;
+}
+
+void
+rdb_module_reader_init(
+    struct rdb_module_reader *reader, struct rdb *rdb, uint64_t id)
+{
+	*reader = (struct rdb_module_reader){
+	    .rdb = rdb, .encoding = (unsigned)(id & ENCODING_MASK)};
+	rdb_module_name(id, reader->name);
+	take_tag(reader, true);
+}
+
+static bool
+expect_part(struct rdb_module_reader *reader, enum module_part part)
+{
+	reader->has_failed |= reader->next != part;
+	return !reader->has_failed;
+}
+
+/* Redis tags signed integers as unsigned too. */
+uint64_t
+rdb_module_take_integer(struct rdb_module_reader *reader)
+{
+	uint64_t number = 0;
+
+	if (expect_part(reader, PART_UNSIGNED))
+		take_tag(reader, rdb_take_size(reader->rdb, &number));
+	return number;
+}
+
+double
+rdb_module_take_double(struct rdb_module_reader *reader)
+{
+	struct slice bytes;
+	double number = 0;
+	bool is_valid;
+
+	if (!expect_part(reader, PART_DOUBLE))
+		return 0;
+	is_valid = rdb_take_bytes(reader->rdb, sizeof(number), &bytes);
+	if (is_valid) {
+		uint64_t bits = u64_load(bytes.data);
+
+		memcpy(&number, &bits, sizeof(number));
+	}
+	take_tag(reader, is_valid);
+	return number;
+}
+
+void
+rdb_module_take_string(
+    struct rdb_module_reader *reader, size_t bytes_max, struct buffer *out)
+{
+	buffer_clear(out, SIZE_MAX);
+	if (!expect_part(reader, PART_STRING))
+		return;
+	reader->rdb->large_bytes = 0;
+	take_tag(reader, rdb_take_string(reader->rdb, bytes_max, out));
+	reader->has_failed |= reader->rdb->large_bytes > 0;
 }
 
 bool
-rdb_module_skip_data(struct rdb *rdb, bool *is_empty)
+rdb_module_is_complete(const struct rdb_module_reader *reader)
+{
+	return !reader->has_failed && reader->next == PART_END;
+}
+
+static bool
+skip_part(struct rdb *rdb, uint64_t part, uint64_t *number)
 {
 	struct slice skipped;
-	uint64_t number = 0;
-	uint64_t part;
 
+	if (part == PART_STRING)
+		return rdb_skip_string(rdb);
+	if (part >= PART_FLOAT)
+		return rdb_take_bytes(
+		    rdb, part == PART_FLOAT ? 4 : 8, &skipped);
+	return rdb_take_size(rdb, number);
+}
+
+bool
+rdb_module_skip_rest(struct rdb_module_reader *reader, bool *is_empty)
+{
 	*is_empty = true;
-	while (rdb_take_size(rdb, &part)) {
-		if (part == PART_END)
-			return true;
-		if (part > PART_STRING)
-			return false;
-		if (part == PART_STRING ? !rdb_skip_string(rdb)
-			: part >= PART_FLOAT
-			? !rdb_take_bytes(
-			      rdb, part == PART_FLOAT ? 4 : 8, &skipped)
-			: !rdb_take_size(rdb, &number))
-			return false;
+	while (reader->next != PART_END && reader->next <= PART_STRING) {
+		uint64_t part = reader->next;
+		uint64_t number = 0;
+
+		take_tag(reader, skip_part(reader->rdb, part, &number));
 		*is_empty &= part == PART_UNSIGNED && number == 0;
 	}
-	return false;
+	return reader->next == PART_END;
 }

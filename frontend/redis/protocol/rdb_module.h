@@ -38,7 +38,32 @@ bool rdb_module_take(struct rdb *rdb, uint64_t id, size_t bytes_max,
 /* Skips the parts of any module. Returns false on malformed input. */
 bool rdb_module_skip(struct rdb *rdb);
 
-/* The same. *is_empty says whether all parts, if any, are counts of zero. */
-bool rdb_module_skip_data(struct rdb *rdb, bool *is_empty);
+/* Reads the parts of another module's data in order. */
+struct rdb_module_reader {
+	struct rdb *rdb;
+	char name[RDB_MODULE_NAME_BYTES];
+	unsigned encoding;
+	/* A part was not as expected. All further ones read as 0, or empty. */
+	bool has_failed;
+	uint64_t next; /* the tag of the next part */
+};
+
+void rdb_module_reader_init(
+    struct rdb_module_reader *reader, struct rdb *rdb, uint64_t id);
+uint64_t rdb_module_take_integer(struct rdb_module_reader *reader);
+double rdb_module_take_double(struct rdb_module_reader *reader);
+
+/* Replaces `out`. A string of over `bytes_max` is a failure. */
+void rdb_module_take_string(
+    struct rdb_module_reader *reader, size_t bytes_max, struct buffer *out);
+
+/* Returns true if all parts were taken without a failure. */
+bool rdb_module_is_complete(const struct rdb_module_reader *reader);
+
+/*
+ * Skips the remaining parts. *is_empty says whether all of those, if any, are
+ * counts of zero. Returns false on malformed input.
+ */
+bool rdb_module_skip_rest(struct rdb_module_reader *reader, bool *is_empty);
 
 #endif

@@ -1,5 +1,6 @@
 #include "frontend/workers/saver/store_dump.h"
 
+#include "common/command/catalog_flush.h"
 #include "common/command/limits.h"
 #include "common/os/file.h"
 #include "frontend/core/store/tcp_reader.h"
@@ -8,6 +9,7 @@
 #include "frontend/protocol/frame_export.h"
 #include "frontend/redis/commands/function_catalog.h"
 #include "frontend/redis/protocol/crc64.h"
+#include "frontend/search/transfer/index_list.h"
 #include "frontend/workers/saver/dump_file.h"
 
 #define PAGE_ENTRIES 1024u
@@ -21,7 +23,8 @@ struct store_dump {
 	unsigned database;
 	struct buffer value;
 	struct buffer out; /* not written yet */
-	struct error failure; /* of visit_key() */
+	struct index_list indexes;
+	struct error failure; /* of a visit */
 };
 
 static enum status
@@ -150,23 +153,25 @@ visit_key(void *context, const struct tcp_entry *entry)
 }
 
 static enum status
-write_database(struct store_dump *dump, struct error *err)
+visit_range(struct store_dump *dump, struct tcp_range range,
+    void (*visit)(void *context, const struct tcp_entry *entry),
+    struct error *err)
 {
-	struct tcp_range range = {.database = dump->database,
-	    .steps_max = PAGE_STEPS,
-	    .entries_max = PAGE_ENTRIES,
-	    .bytes_max = PAGE_BYTES};
 	enum status status = STATUS_OK;
 	struct buffer resume = {0};
 	struct buffer start = {0};
 	bool is_end = false;
 
+	range.steps_max = PAGE_STEPS;
+	range.entries_max = PAGE_ENTRIES;
+	range.bytes_max = PAGE_BYTES;
+	buffer_replace(&resume, range.start);
 	while (status == STATUS_OK && !is_end) {
 		buffer_replace(&start, buffer_slice(&resume));
 		buffer_clear(&resume, SIZE_MAX);
 		range.start = buffer_slice(&start);
-		status = dump->store.scan(dump->store.context, &range,
-		    visit_key, dump, &resume, &is_end, err);
+		status = dump->store.scan(dump->store.context, &range, visit,
+		    dump, &resume, &is_end, err);
 		if (status == STATUS_OK)
 			status = error_copy(err, &dump->failure);
 		if (status == STATUS_OK)
@@ -175,6 +180,39 @@ write_database(struct store_dump *dump, struct error *err)
 	buffer_deinit(&resume);
 	buffer_deinit(&start);
 	return status;
+}
+
+static void
+visit_catalog_entry(void *context, const struct tcp_entry *entry)
+{
+	struct store_dump *dump = context;
+	struct error err;
+
+	if (index_list_add_stored(
+		&dump->indexes, entry->key, entry->value, &err) != STATUS_OK)
+		error_copy(&dump->failure, &err);
+}
+
+static enum status
+write_indexes(struct store_dump *dump, struct error *err)
+{
+	const struct command catalog = catalog_flush_all();
+	struct listed_index index;
+	struct slice rest;
+
+	if (visit_range(dump,
+		(struct tcp_range){.database = catalog.database,
+		    .start = catalog.key,
+		    .end = catalog.value},
+		visit_catalog_entry, err) != STATUS_OK)
+		return err->code;
+	rest = buffer_slice(&dump->indexes.bytes);
+	while (index_list_next(&rest, &index)) {
+		rdb_file_append_index(&dump->out, index.database, index.script);
+		if (flush_if_full(dump, err) != STATUS_OK)
+			return err->code;
+	}
+	return STATUS_OK;
 }
 
 static enum status
@@ -186,11 +224,14 @@ write_file(struct store_dump *dump, struct error *err)
 	    &dump->rdb, slice_of_string(dump->file->store_id), &dump->out);
 	rdb_file_append_time(&dump->out, (int64_t)dump->file->created_s);
 	if (dump_file_begin(dump->file, err) != STATUS_OK ||
+	    write_indexes(dump, err) != STATUS_OK ||
 	    write_libraries(dump, err) != STATUS_OK)
 		return err->code;
 	/* A database above `limits.databases` may still have keys. */
 	for (; dump->database <= DATABASE_MAX; dump->database++)
-		if (write_database(dump, err) != STATUS_OK)
+		if (visit_range(dump,
+			(struct tcp_range){.database = dump->database},
+			visit_key, err) != STATUS_OK)
 			return err->code;
 	if (flush_output(dump, err) != STATUS_OK)
 		return err->code;
@@ -214,6 +255,7 @@ store_dump_write(
 	enum status status = write_file(&dump, err);
 
 	export_rdb_deinit(&dump.rdb);
+	index_list_deinit(&dump.indexes);
 	buffer_deinit(&dump.value);
 	buffer_deinit(&dump.out);
 	key_reader_deinit(&reader);
