@@ -24,9 +24,18 @@ enum term_role {
 	ROLE_BASE,
 };
 
+static bool
+is_tfidf(const struct scoring *scoring)
+{
+	return scoring->query->scorer == SCORER_TFIDF ||
+	    scoring->query->scorer == SCORER_TFIDF_DOCNORM;
+}
+
 static void
 add_terms(struct scoring *scoring, const struct query_node *node, double weight)
 {
+	scoring->snapshot->needs_lengths |=
+	    node->kind != NODE_TAGS || is_tfidf(scoring);
 	for (const struct query_term *term = node->terms; term != NULL &&
 	     budget_charge(scoring->query->budget, sizeof(*scoring->terms));
 	     term = term_next(node, term)) {
@@ -126,13 +135,6 @@ scoring_leave(struct scoring *scoring, uint32_t part)
 {
 	if (scoring->kept != NULL)
 		kept_counts_clear(&scoring->kept[part], scoring->query->budget);
-}
-
-static bool
-is_tfidf(const struct scoring *scoring)
-{
-	return scoring->query->scorer == SCORER_TFIDF ||
-	    scoring->query->scorer == SCORER_TFIDF_DOCNORM;
 }
 
 static double

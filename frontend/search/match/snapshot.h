@@ -45,6 +45,7 @@ struct snapshot {
 	uint32_t part_count;
 	uint64_t document_count;
 	uint64_t word_count;
+	bool needs_lengths; /* scores depend on the counts of words */
 	/* Private: */
 	struct column keys;
 	struct column sequences;

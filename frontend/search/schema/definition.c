@@ -250,6 +250,7 @@ parse_command(struct slice *stored, struct arena *memory,
     struct index_definition *out, struct error *err)
 {
 	const struct slice *words;
+	size_t first = out->field_count;
 	struct arguments args;
 	size_t count;
 
@@ -265,6 +266,8 @@ parse_command(struct slice *stored, struct arena *memory,
 		    &args, "Fields arguments are missing after SCHEMA");
 	while (arguments_remain(&args))
 		parse_field(&args, memory, out);
+	for (size_t i = first; first > 0 && i < out->field_count; i++)
+		out->fields[i].is_added = true;
 	return err->code;
 }
 
@@ -344,12 +347,52 @@ definition_parse_path(
 	return STATUS_OK;
 }
 
+/* FT.ALTER may raise the version, which is the first byte. */
+bool
+definition_extends(struct slice stored, struct slice earlier)
+{
+	uint8_t version;
+
+	return u8_take(&stored, &version) && u8_take(&earlier, &version) &&
+	    slice_starts_with(stored, earlier);
+}
+
+void
+definition_visit_earlier(struct slice stored,
+    void (*visit)(void *context, struct slice earlier), void *context)
+{
+	struct slice rest = slice_of(stored.data + 1, stored.size - 1);
+	struct buffer earlier = {0};
+	struct arena memory = {0};
+	const struct slice *words;
+	size_t count;
+
+	while (search_words_take(&rest, &memory, &words, &count) &&
+	    rest.size > 0) {
+		buffer_replace(
+		    &earlier, slice_of(stored.data, stored.size - rest.size));
+		for (uint8_t version = INDEX_DEFINITION_V1;
+		     version <= stored.data[0]; version++) {
+			earlier.data[earlier.start] = version;
+			visit(context, buffer_slice(&earlier));
+		}
+	}
+	arena_deinit(&memory);
+	buffer_deinit(&earlier);
+}
+
 const struct index_field *
 definition_find_field(
     const struct index_definition *definition, struct slice name)
 {
-	for (size_t i = 0; i < definition->field_count; i++)
-		if (slice_equal(definition->fields[i].name, name))
-			return &definition->fields[i];
+	unsigned *end = definition->field_end;
+
+	for (unsigned i = 0; i < definition->field_count; i++) {
+		if (!slice_equal(definition->fields[i].name, name))
+			continue;
+		if (end != NULL && *end <= i)
+			*end = i + 1;
+		return &definition->fields[i];
+	}
 	return NULL;
 }

@@ -81,6 +81,7 @@ struct index_field {
 	struct slice name;
 	struct document_path path; /* of a JSON index */
 	unsigned number; /* its position in the schema */
+	bool is_added; /* by FT.ALTER */
 	enum field_type type;
 	unsigned flags;
 	uint8_t separator; /* of tags; 0: none */
@@ -103,6 +104,8 @@ struct index_definition {
 	unsigned language; /* in language_names */
 	struct index_field *fields;
 	size_t field_count;
+	/* If set, definition_find_field() raises it past each field found. */
+	unsigned *field_end;
 	/* Only FT.INFO uses these. */
 	unsigned options; /* a bit for each of index_option_names */
 	double score;
@@ -125,6 +128,13 @@ enum status definition_decode(struct slice stored, struct arena *memory,
  */
 enum status definition_parse_path(struct index_field *field,
     struct arena *memory, struct error *err) MUST_CHECK;
+
+/* Returns true if FT.ALTER makes `stored` from `earlier`, or leaves it so. */
+bool definition_extends(struct slice stored, struct slice earlier);
+
+/* Visits each form that a readable definition may have had before FT.ALTER. */
+void definition_visit_earlier(struct slice stored,
+    void (*visit)(void *context, struct slice earlier), void *context);
 
 /* Returns NULL if no field has this name. */
 const struct index_field *definition_find_field(

@@ -21,7 +21,7 @@
 	((1U << 24) - 2 * DOCUMENT_VALUES_MAX - ARRAY_GAP_WORDS)
 
 struct addition {
-	struct segment *segment;
+	struct segment *segment; /* NULL: a trial, which only finds problems */
 	const struct index_definition *definition;
 	const struct analyzer *analyzer;
 	struct segment_record record;
@@ -83,7 +83,7 @@ add_word(struct addition *add, struct slice word)
 	struct map_entry *entry;
 	uint8_t *item;
 
-	if (problem != NULL)
+	if (problem != NULL || add->segment == NULL)
 		return problem;
 	entry =
 	    entry_map_extend(&add->segment->entries, &name, OCCURRENCE_BYTES);
@@ -119,7 +119,8 @@ add_some_words(struct addition *add, struct word_reader *reader)
 		names[i] = (struct entry_name){SEGMENT_TERM, add->field->number,
 		    slice_of(buffer_slice(&add->term).data + ends[i],
 			ends[i + 1] - ends[i])};
-	entry_map_prefetch(&add->segment->entries, names, count);
+	if (add->segment != NULL)
+		entry_map_prefetch(&add->segment->entries, names, count);
 	for (size_t i = 0; i < count && problem == NULL; i++) {
 		add->gap += words[i].follows_gap;
 		if (!words[i].is_stop_word)
@@ -159,7 +160,7 @@ add_tag(struct addition *add, struct slice tag)
 		tag = buffer_slice(&add->term);
 	}
 	problem = count_value(add, tag.size);
-	if (problem == NULL)
+	if (problem == NULL && add->segment != NULL)
 		add_posting(add, SEGMENT_TERM, tag);
 	return problem;
 }
@@ -189,6 +190,8 @@ add_number(struct addition *add, struct slice text, bool is_first)
 
 	if (!field_parse_number(words_trim(text), &number))
 		return "the value is not a number";
+	if (add->segment == NULL)
+		return count_value(add, 0);
 	if (is_first)
 		column_add_integer(add->segment, SEGMENT_NUMBER_COLUMN, field,
 		    number_to_order(number));
@@ -207,7 +210,8 @@ add_point(struct addition *add, struct slice text)
 
 	if (!field_parse_point(text, &point) || !point_is_valid(point))
 		return "the value is not a valid longitude,latitude";
-	segment_add_point(add->segment, add->field->number, point);
+	if (add->segment != NULL)
+		segment_add_point(add->segment, add->field->number, point);
 	return count_value(add, 0);
 }
 
@@ -238,7 +242,7 @@ add_value(void *context, const struct field_value *value)
 	add->has_value = true;
 	if (add->field->type == FIELD_NUMERIC)
 		return add_number(add, value->text, is_first);
-	if (is_first)
+	if (is_first && add->segment != NULL)
 		add_sort_prefix(add, value);
 	if ((add->field->flags & FIELD_NOINDEX) != 0)
 		return NULL;
@@ -276,6 +280,31 @@ add_failure(struct addition *add, const char *problem)
 	add->record.word_count = 0;
 }
 
+/*
+ * A bad value in a field that FT.ALTER has added counts as missing, so that the
+ * index has the same documents as its predecessor. Entries cannot be taken back
+ * from a segment, so the values get a trial first.
+ */
+static const char *
+add_optional_values(
+    struct addition *add, struct source *source, struct error *err)
+{
+	struct addition trial = *add;
+	const char *problem;
+
+	if (add->field->type == FIELD_VECTOR) {
+		if (add_vector(add, source, err) != NULL)
+			add->has_value = false;
+		return NULL;
+	}
+	trial.segment = NULL;
+	problem = field_visit(source, add->field, add_value, &trial, err);
+	add->term = trial.term;
+	return problem == NULL && trial.has_value
+	    ? field_visit(source, add->field, add_value, add, err)
+	    : NULL;
+}
+
 static void
 add_field(struct addition *add, const struct index_field *field,
     struct source *source, struct error *err)
@@ -285,9 +314,12 @@ add_field(struct addition *add, const struct index_field *field,
 	add->field = field;
 	add->has_value = false;
 	add->has_words = false;
-	problem = field->type == FIELD_VECTOR
-	    ? add_vector(add, source, err)
-	    : field_visit(source, field, add_value, add, err);
+	if (field->is_added)
+		problem = add_optional_values(add, source, err);
+	else if (field->type == FIELD_VECTOR)
+		problem = add_vector(add, source, err);
+	else
+		problem = field_visit(source, field, add_value, add, err);
 	if (problem != NULL)
 		add_failure(add, problem);
 	else if (!add->has_value &&

@@ -43,8 +43,9 @@ index_define(struct index *index, unsigned database, struct slice name,
 {
 	/* An index that is created again still has its definition. */
 	if (index->spans == NULL) {
-		if (definition_decode(arena_dup(&index->memory, stored),
-			&index->memory, &index->definition, err) != STATUS_OK)
+		index->stored = arena_dup(&index->memory, stored);
+		if (definition_decode(index->stored, &index->memory,
+			&index->definition, err) != STATUS_OK)
 			return err->code;
 		index->database = database;
 		index->name = arena_dup(&index->memory, name);
@@ -53,6 +54,8 @@ index_define(struct index *index, unsigned database, struct slice name,
 		find_spans(index);
 	}
 	index->is_defined = true;
+	index->is_superseded = false;
+	index->cursor_hash = index->hash;
 	index_note_all(index);
 	return STATUS_OK;
 }
@@ -74,6 +77,7 @@ index_undefine(struct index *index)
 	forget_pending(index);
 	index_set_busy(index, false);
 	index->is_defined = index->is_paused = false;
+	index->is_built = index->is_predecessor = false;
 	index->undefined_ticks = 0;
 	index->behind_since_ms = 0;
 	if (index->shared->dissolving == index)
@@ -245,16 +249,17 @@ index_source(const struct index *index)
 				  : &index->shared->source);
 }
 
-struct index_figures
-index_get_figures(const struct index *index)
+static struct index_figures
+get_own_figures(const struct index *index)
 {
 	const struct error *writing = &index->shared->writer.failure;
+	bool is_reconciling = index->range_count > 0 || !index->is_built;
 	struct index_figures figures = {.database = index->database,
 	    .name = index->name,
 	    .segments = index->segment_count,
 	    .memory_bytes = index->memory.size_bytes + index->changes.capacity,
-	    .is_reconciling = index->range_count > 0,
-	    .progress = index->range_count > 0 ? index->progress : 1,
+	    .is_reconciling = is_reconciling,
+	    .progress = is_reconciling ? index->progress : 1,
 	    .error =
 		index->failure.code != STATUS_OK ? index->failure.text : NULL};
 
@@ -274,5 +279,22 @@ index_get_figures(const struct index *index)
 		    segment->document_count / 8 + segment->reader_bytes +
 		    (segment->file_bytes == 0 ? segment->memory_bytes : 0);
 	}
+	return figures;
+}
+
+struct index_figures
+index_get_figures(const struct index *index)
+{
+	struct index_figures figures = get_own_figures(index);
+	struct index_figures earlier;
+
+	if (index_stand_in(index) == NULL)
+		return figures;
+	earlier = get_own_figures(index_stand_in(index));
+	figures.documents = earlier.documents;
+	figures.failures = earlier.failures;
+	figures.segments += earlier.segments;
+	figures.disk_bytes += earlier.disk_bytes;
+	figures.memory_bytes += earlier.memory_bytes;
 	return figures;
 }

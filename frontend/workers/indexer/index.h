@@ -56,10 +56,17 @@ struct index {
 	uint64_t hash; /* of the database, the name and the definition */
 	bool is_defined; /* else it only has files, which may be used again */
 	bool is_new; /* defined while this process ran, and not built yet */
+	bool is_built; /* its first scan has ended, and was indexed */
+	/* An earlier definition, which answers until this one is built. */
+	struct index *predecessor;
+	bool is_predecessor;
+	bool is_superseded; /* so its files will not be used again */
+	uint64_t cursor_hash; /* `hash`, unless FT.ALTER has passed one on */
 	unsigned undefined_ticks;
 	unsigned command_count; /* which borrow the definition */
 	unsigned database;
 	struct slice name;
+	struct slice stored;
 	struct index_definition definition;
 	struct analyzer analyzer;
 	struct key_range *spans; /* of its prefixes: sorted and disjoint */
@@ -131,6 +138,14 @@ index_changes(const struct index *index)
 	return changes;
 }
 
+/* Returns NULL unless the index has a predecessor, and is not built yet. */
+static inline struct index *
+index_stand_in(const struct index *index)
+{
+	return index->is_built ? NULL : index->predecessor;
+}
+
+/* The documents are those of its stand-in, and the sizes include that. */
 struct index_figures index_get_figures(const struct index *index);
 
 #endif

@@ -92,20 +92,39 @@ index_catalog_find(const struct index_catalog *catalog, unsigned database,
 }
 
 static void
-undefine(struct index_catalog *catalog, struct index_name *name)
+stop_following(struct index_catalog *catalog, struct index *index)
 {
-	routes_remove(&catalog->routes, name->index);
-	cursors_remove_index(catalog->shared->cursors, name->index->hash);
-	index_undefine(name->index);
-	name_table_remove(&catalog->names, &name->named);
+	routes_remove(&catalog->routes, index);
+	index_undefine(index);
 }
 
 static void
-define(struct index_catalog *catalog, const struct catalog_key *key,
-    struct slice stored, uint64_t hash, bool is_new)
+supersede(struct index_catalog *catalog, struct index *index)
 {
-	struct index *index = find_or_add(catalog, hash);
-	struct index_name *name;
+	stop_following(catalog, index);
+	index->is_superseded = true;
+}
+
+static void
+undefine(struct index_catalog *catalog, struct index_name *name)
+{
+	struct index *index = name->index;
+
+	if (index->predecessor != NULL)
+		stop_following(catalog, index->predecessor);
+	index->predecessor = NULL;
+	cursors_remove_index(catalog->shared->cursors, index->cursor_hash);
+	stop_following(catalog, index);
+	name_table_remove(&catalog->names, &name->named);
+}
+
+/* Returns NULL if this release cannot read the definition. */
+static struct index *
+start_following(struct index_catalog *catalog, const struct catalog_key *key,
+    struct slice stored)
+{
+	struct index *index = find_or_add(catalog,
+	    hash_index(catalog, key->database, key->name, hash64(stored)));
 	struct error err;
 
 	if (index_define(index, key->database, key->name, stored, &err) !=
@@ -113,14 +132,104 @@ define(struct index_catalog *catalog, const struct catalog_key *key,
 		log_event(LOG_WARN, "index_not_readable",
 		    "database=%u status=%s", key->database,
 		    status_name(err.code));
-		return;
+		return NULL;
 	}
+	routes_add(&catalog->routes, index);
+	return index;
+}
+
+static void
+set_predecessor(struct index *index, struct index *predecessor)
+{
+	index->predecessor = predecessor;
+	if (predecessor != NULL)
+		predecessor->is_predecessor = true;
+}
+
+/* The search for the files of an index from before FT.ALTER. */
+struct earlier_files {
+	const struct index_catalog *catalog;
+	const struct catalog_key *key;
+	struct buffer stored; /* the definition with the most bytes in files */
+	uint64_t bytes;
+};
+
+static void
+weigh_files(void *context, struct slice stored)
+{
+	struct earlier_files *best = context;
+	uint64_t hash = hash_index(best->catalog, best->key->database,
+	    best->key->name, hash64(stored));
+	const struct index *index = name_table_find(
+	    &best->catalog->indexes, 0, slice_of(&hash, sizeof(hash)));
+	uint64_t bytes;
+
+	if (index == NULL || index->is_superseded)
+		return;
+	bytes = index_get_figures(index).disk_bytes;
+	if (bytes > best->bytes) {
+		best->bytes = bytes;
+		buffer_replace(&best->stored, stored);
+	}
+}
+
+static void
+define(struct index_catalog *catalog, const struct catalog_key *key,
+    struct slice stored, bool is_new)
+{
+	struct index *index = start_following(catalog, key, stored);
+	struct earlier_files earlier = {.catalog = catalog, .key = key};
+	struct index_name *name;
+
+	if (index == NULL)
+		return;
 	name = name_table_add(
 	    &catalog->names, key->database, key->name, sizeof(*name));
 	index->is_new = is_new && index->segment_count == 0;
 	name->index = index;
 	name->load_count = catalog->load_count;
-	routes_add(&catalog->routes, index);
+	/* The last process may have ended during a rebuild. */
+	definition_visit_earlier(stored, weigh_files, &earlier);
+	if (earlier.bytes > 0)
+		set_predecessor(index,
+		    start_following(
+			catalog, key, buffer_slice(&earlier.stored)));
+	buffer_deinit(&earlier.stored);
+}
+
+/* After a restart, an index with files is only one scan away from that. */
+static bool
+can_answer(const struct index *index)
+{
+	return index->is_built ||
+	    (index->segment_count > 0 && index->segments[0]->is_unverified);
+}
+
+/* After two changes in a row, the index from before both keeps answering. */
+static void
+alter(struct index_catalog *catalog, const struct catalog_key *key,
+    struct slice stored, struct index_name *name)
+{
+	struct index *index = start_following(catalog, key, stored);
+	struct index *old = name->index;
+	struct index *kept = index_stand_in(old);
+
+	if (index == NULL) {
+		undefine(catalog, name);
+		return;
+	}
+	if (kept == NULL && can_answer(old))
+		kept = old;
+	if (old->predecessor != NULL && old->predecessor != kept)
+		supersede(catalog, old->predecessor);
+	old->predecessor = NULL;
+	if (old != kept)
+		supersede(catalog, old);
+	set_predecessor(index, kept);
+	index->is_new = old->is_new;
+	index->cursor_hash = old->cursor_hash;
+	name->index = index;
+	name->load_count = catalog->load_count;
 }
 
 /* An entry without a value is a deleted one. */
@@ -143,11 +252,16 @@ apply_entry(void *context, const struct tcp_entry *entry)
 		name->load_count = catalog->load_count;
 		return;
 	}
+	if (name != NULL &&
+	    definition_extends(entry->value, name->index->stored)) {
+		alter(catalog, &key, entry->value, name);
+		return;
+	}
 	is_new = name == NULL && entry->sequence >= catalog->start_sequence;
 	if (name != NULL)
 		undefine(catalog, name);
 	if (entry->value.size > 0)
-		define(catalog, &key, entry->value, hash, is_new);
+		define(catalog, &key, entry->value, is_new);
 }
 
 enum status
@@ -229,7 +343,7 @@ index_catalog_reconcile(struct index_catalog *catalog)
 static bool
 is_worth_keeping(struct index *index)
 {
-	return index->segment_count > 0 &&
+	return index->segment_count > 0 && !index->is_superseded &&
 	    index->shared->writer.failure.code == STATUS_OK &&
 	    ++index->undefined_ticks <= UNDEFINED_TICKS_MAX;
 }
@@ -241,6 +355,10 @@ index_catalog_tick(struct index_catalog *catalog)
 		struct index *index = catalog->indexes.all[i];
 
 		index->is_paused = false;
+		if (index->is_built && index->predecessor != NULL) {
+			supersede(catalog, index->predecessor);
+			index->predecessor = NULL;
+		}
 		/* Documents become due without a write. */
 		if (index->is_defined && !index->is_busy)
 			index_set_busy(index, true);

@@ -1,6 +1,9 @@
 /*
  * index_catalog - the indexes that the store defines, and those that only have
  * segments. The latter are kept for a minute, in case they are defined again.
+ *
+ * After FT.ALTER the earlier index keeps following the store, as the
+ * predecessor of the new one, until that is built.
  */
 #ifndef FRONTEND_WORKERS_INDEXER_INDEX_CATALOG_H
 #define FRONTEND_WORKERS_INDEXER_INDEX_CATALOG_H

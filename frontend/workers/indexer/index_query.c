@@ -18,17 +18,30 @@ static const struct command_type *const types[SEARCH_VERB_COUNT] = {
     [SEARCH_DOCUMENTS] = &list_documents,
 };
 
+static void
+set_answering(struct index_query *query, struct index *index)
+{
+	if (query->answering != NULL)
+		query->answering->command_count--;
+	query->answering = index;
+	if (index != NULL)
+		index->command_count++;
+}
+
 void
 index_query_prepare(
     struct index_query *query, struct index *index, struct command_setup setup)
 {
 	query->index = index;
 	index->command_count++;
+	set_answering(query, index);
+	query->definition = index->definition;
+	query->definition.field_end = &query->field_end;
 	setup.type = types[query->request->verb];
 	setup.request = query->request;
-	setup.definition = &index->definition;
+	setup.definition = &query->definition;
 	setup.analyzer = &index->analyzer;
-	setup.index_hash = index->hash;
+	setup.index_hash = index->cursor_hash;
 	setup.context = index;
 	search_command_init(&query->command, &setup);
 }
@@ -41,6 +54,7 @@ release_command(struct index_query *query)
 	search_command_deinit(&query->command);
 	query->index->command_count--;
 	query->index = NULL;
+	set_answering(query, NULL);
 }
 
 void
@@ -48,6 +62,48 @@ index_query_deinit(struct index_query *query)
 {
 	release_command(query);
 	buffer_deinit(&query->reply);
+}
+
+static bool
+has_unscoped_word(const struct query_node *node)
+{
+	if (node->kind == NODE_WORD || node->kind == NODE_PHRASE)
+		return node->mask == NULL;
+	for (node = node->children; node != NULL; node = node->next)
+		if (has_unscoped_word(node))
+			return true;
+	return false;
+}
+
+/*
+ * Returns true if the earlier index gives the same reply. Its fields have the
+ * same numbers, and it has the same documents. But the words of a new TEXT
+ * field count in a document's length, and match a word without a scope.
+ */
+static bool
+is_answered_by(const struct index_query *query, const struct index *earlier)
+{
+	const struct index_definition *definition = &query->definition;
+	const struct query_node *root = query->command.query.root;
+	bool adds_text = false;
+
+	for (size_t i = earlier->definition.field_count;
+	     i < definition->field_count; i++)
+		adds_text |= definition->fields[i].type == FIELD_TEXT;
+	return query->field_end <= earlier->definition.field_count &&
+	    !(adds_text &&
+		(query->command.snapshot.needs_lengths ||
+		    (root != NULL && has_unscoped_word(root))));
+}
+
+void
+index_query_choose_index(struct index_query *query)
+{
+	struct index *earlier = index_stand_in(query->index);
+
+	set_answering(query,
+	    earlier != NULL && is_answered_by(query, earlier) ? earlier
+							      : query->index);
 }
 
 bool
@@ -59,7 +115,7 @@ index_query_needs_snapshot(const struct index_query *query)
 void
 index_query_take_snapshot(struct index_query *query, uint64_t waited_ms)
 {
-	const struct index *index = query->index;
+	const struct index *index = query->answering;
 
 	query->snapshot_after_ms = waited_ms;
 	snapshot_take(
@@ -92,12 +148,12 @@ index_query_finish(struct index_query *query, bool may_wait_for_memory)
 	bool has_own_text = code == STATUS_TIMEOUT || code == STATUS_LIMITED ||
 	    code == STATUS_INVALID;
 	bool is_damaged = code != STATUS_OK && !has_own_text &&
-	    (index_report_damage(query->index, &budget->error) ||
+	    (index_report_damage(query->answering, &budget->error) ||
 		snapshot_is_damaged(&query->command.snapshot));
 
 	/* The index has missed a change, so it may have missed others too. */
 	if (code == STATUS_CONFLICT)
-		index_distrust(query->index, &budget->error);
+		index_distrust(query->answering, &budget->error);
 	if ((is_damaged || (code == STATUS_LIMITED && may_wait_for_memory)) &&
 	    !budget_is_late(budget))
 		return false;
@@ -134,7 +190,7 @@ index_query_fail_loading(
 		    following->text);
 		return;
 	}
-	figures = index_get_figures(query->index);
+	figures = index_get_figures(query->answering);
 	if (figures.is_reconciling)
 		error_set(&text, STATUS_BUSY,
 		    "is being built: about %.0f%% done",

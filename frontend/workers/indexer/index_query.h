@@ -11,6 +11,9 @@
 struct index_query {
 	const struct search_request *request;
 	struct index *index; /* NULL unless `command` is prepared */
+	struct index *answering; /* that index, or its stand-in */
+	struct index_definition definition; /* which notes `field_end` */
+	unsigned field_end;
 	struct search_command command;
 	bool is_ready; /* its index can answer in this turn */
 	uint64_t snapshot_after_ms;
@@ -22,6 +25,9 @@ struct index_query {
 void index_query_prepare(
     struct index_query *query, struct index *index, struct command_setup setup);
 void index_query_deinit(struct index_query *query);
+
+/* Chooses `answering`. Call it in each turn until the snapshot is taken. */
+void index_query_choose_index(struct index_query *query);
 
 bool index_query_needs_snapshot(const struct index_query *query);
 void index_query_take_snapshot(struct index_query *query, uint64_t waited_ms);

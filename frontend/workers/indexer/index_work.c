@@ -34,6 +34,21 @@ find_open_segment(struct index *index)
 	return index->segments[index->segment_count - 1];
 }
 
+/* On a short disk, unwritten segments must leave memory to a predecessor. */
+static bool
+has_room(const struct index *index)
+{
+	const struct segment_writer *writer = &index->shared->writer;
+
+	if (index_stand_in(index) != NULL &&
+	    ((writer->failure.code != STATUS_OK &&
+		 writer->pool.memory_bytes >= writer->bytes_max / 2) ||
+		sync_point_skips("index_rebuild")))
+		return false;
+	return segment_writer_has_room(writer) &&
+	    !sync_point_skips("index_add");
+}
+
 /*
  * Returns false if the key is still to be added. A deleted key needs no room.
  */
@@ -46,7 +61,7 @@ add_key(struct index *index, struct source *source, struct slice key)
 
 	if (!source->open(source, key, err))
 		return err->code == STATUS_OK;
-	if (!segment_writer_has_room(writer) || sync_point_skips("index_add")) {
+	if (!has_room(index)) {
 		if (writer->failure.code != STATUS_OK)
 			error_set(err, writer->failure.code,
 			    "the index cannot grow: %s", writer->failure.text);
@@ -199,6 +214,8 @@ step(struct index *index)
 	if (index->is_paused)
 		return INDEX_FAILED;
 	index->failure.code = STATUS_OK;
+	index->is_built |=
+	    index->range_count == 0 && buffer_size(&index->additions) == 0;
 	if (buffer_size(&index->additions) > 0)
 		state = add_some(index);
 	else if (take_pending(index))

@@ -125,7 +125,7 @@ report(struct indexer *indexer)
 	for (size_t i = 0; i < indexes->count; i++) {
 		const struct index *index = indexes->all[i];
 
-		if (!index->is_defined)
+		if (!index->is_defined || index->is_predecessor)
 			continue;
 		figures[count] = index_get_figures(index);
 		if (indexer->failed_ticks > FAILED_TICKS_MAX)

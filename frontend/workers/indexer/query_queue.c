@@ -160,6 +160,8 @@ check_definition(struct queued_request *request, struct index_query *query)
 		finish_query(request, query);
 	else if (index == NULL && follower->failure.code == STATUS_OK)
 		answer(request, STATUS_CONFLICT, SLICE_EMPTY);
+	else if (index != NULL)
+		index_query_choose_index(query);
 }
 
 static uint64_t
@@ -194,26 +196,38 @@ keep_waiting(struct queued_request *request)
 		answer(request, STATUS_BUSY, SLICE_EMPTY);
 }
 
+/* Returns false if waiting would not bring the index up to date. */
+static bool
+is_catching_up(const struct queued_request *request, struct index *index)
+{
+	enum index_state state = query_start_catch_up(
+	    index, request->queries[0].request->fresh_ns, request->queue->turn);
+
+	if (state == INDEX_CURRENT || state == INDEX_FAILED)
+		return false;
+	query_start_set_target(index, waited_ms(request));
+	return true;
+}
+
 /*
  * LangChain numbers new keys by `num_docs`, so a stale count would overwrite
  * documents. FT.INFO therefore lets an index catch up, but does not wait for a
- * build, and never fails.
+ * build, and never fails. After FT.ALTER the count is that of the stand-in.
  */
 static void
 start_info(struct queued_request *request, const struct index_query *query)
 {
-	enum index_state state = query_start_catch_up(
-	    query->index, query->request->fresh_ns, request->queue->turn);
+	bool is_behind = is_catching_up(request, query->index);
+	struct index *stand_in = index_stand_in(query->index);
+	bool lacks_count = stand_in != NULL
+	    ? is_catching_up(request, stand_in)
+	    : is_behind && !query->index->is_new;
 	uint64_t waited = waited_ms(request);
 
-	if (state == INDEX_CURRENT || state == INDEX_FAILED) {
-		request->is_running = true;
+	if ((is_behind || lacks_count) &&
+	    waited - query->request->waited_ms < HOLD_MS)
 		return;
-	}
-	query_start_set_target(query->index, waited);
-	if (waited - query->request->waited_ms < HOLD_MS)
-		return;
-	if (query->index->is_new || waited >= INFO_WAIT_MS_MAX)
+	if (!lacks_count || waited >= INFO_WAIT_MS_MAX)
 		request->is_running = true;
 	else
 		answer(request, STATUS_BUSY, SLICE_EMPTY);
@@ -230,7 +244,7 @@ take_snapshots(struct queued_request *request)
 		if (request->source.reader.view == NULL)
 			store_source_init(&request->source,
 			    view_reader_pin(
-				index_source(query->index)->reader.view));
+				index_source(query->answering)->reader.view));
 		index_query_take_snapshot(query, waited_ms(request));
 	}
 	request->is_running = true;

@@ -50,10 +50,10 @@ set_targets(struct index_query *queries, size_t count, bool is_common)
 {
 	for (size_t i = 0; i < count; i++)
 		if (!queries[i].has_reply &&
-		    !may_get_target(queries[i].index, is_common))
+		    !may_get_target(queries[i].answering, is_common))
 			return;
 	for (size_t i = 0; i < count; i++) {
-		struct index *index = queries[i].index;
+		struct index *index = queries[i].answering;
 
 		if (queries[i].has_reply)
 			continue;
@@ -82,7 +82,7 @@ query_start_align(struct index_query *queries, size_t count, uint64_t turn,
 
 	for (size_t i = 0; i < count; i++) {
 		struct index_query *query = &queries[i];
-		struct index *index = query->index;
+		struct index *index = query->answering;
 		enum index_state state;
 
 		if (query->has_reply)
