@@ -73,6 +73,10 @@ class Query:
             options += ["INFIELDS", 1, conditions.text_fields[0].name]
         text, keys, _ = conditions.query()
         if chance.random() < 0.05:
+            (text, keys, _), limits = conditions.near_words(
+                conditions.text_fields)
+            options += limits.options()
+        if chance.random() < 0.05:
             named = chance.choices([*self.rows, "absent"], k=40)
             options += ["INKEYS", len(named), *named]
             keys = keys.intersection(named)
@@ -120,8 +124,9 @@ class Query:
         """The model has no scores. It takes the node's, and orders by them."""
         words, keys = self.selection()
         if self.chance.random() < 0.3:
-            words += ["SCORER",
-                      self.chance.choice(("BM25STD", "BM25", "TFIDF"))]
+            words += ["SCORER", self.chance.choice((
+                "BM25STD", "BM25", "TFIDF", "TFIDF.DOCNORM", "DISMAX",
+                "DOCSCORE"))]
         hits = self.search_all_nodes(len(keys), *words, "NOCONTENT",
                                      "WITHSCORES", *EVERYTHING)
         scores = {hit.key: hit.score for hit in hits}
@@ -138,8 +143,9 @@ class Query:
             value = self.rows[key].first(name)
             return value.lower() if is_folded and type(value) is str else value
 
-        return sort_missing_last(sorted(keys, key=self.sequence), value_of,
-                                 direction)
+        return sort_missing_last(
+            sorted(keys, key=self.sequence, reverse=direction == "DESC"),
+            value_of, direction)
 
     def check_sorting(self) -> None:
         words, keys = self.selection()
