@@ -98,7 +98,8 @@ TEST_PROGRAMS += $(UNROUTED)
 $(UNROUTED): LDFLAGS += -Wl,--wrap=routing_check
 $(eval $(call link_rule,$(UNROUTED),$(addprefix $(BUILD)/,frontend/main.o\
     frontend/tcp_role.o tests/support/nodes/unrouted.o),frontend/core\
-    frontend/http frontend/binary frontend/redis frontend/redis/search/http))
+    frontend/http frontend/binary frontend/redis frontend/redis/http\
+    frontend/redis/search/http))
 $(call test_program,component/test_crash_in_file_calls,common/ipc common/worker \
     common/lsm/view tests/support/ipc tests/support/transport,\
     $(WRITING_CLUSTER) tests/support/disk/last_call.c)

@@ -72,7 +72,7 @@ class Query:
             conditions.text_fields = [conditions.field("TEXT")]
             options += ["INFIELDS", 1, conditions.text_fields[0].name]
         text, keys, _ = conditions.query()
-        if chance.random() < 0.05:
+        if chance.random() < 0.05 and not self.index.is_chinese:
             (text, keys, _), limits = conditions.near_words(
                 conditions.text_fields)
             options += limits.options()
