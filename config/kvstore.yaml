@@ -163,6 +163,9 @@ scripts:
 search:
   # Maximum number of documents in one file of an index.
   segment_documents: 65536
+  # Whether the connections that outrun a queried index wait for it; no: writes
+  # never wait, and queries may fail during an import. Values: yes, no.
+  pace_writes: yes
 
 metrics:
   # Listen address of metrics, health checks and the status page; off: disabled.

@@ -27,6 +27,7 @@
 #include "frontend/core/bus.h"
 #include "frontend/core/eviction/evictor.h"
 #include "frontend/core/uses/use_history.h"
+#include "frontend/core/session/write_pacing.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/expiry/expiries.h"
@@ -171,6 +172,7 @@ quotas_open(struct front *front)
 	front->access_log = access_log_open(directory);
 	front->write_quota =
 	    write_quota_create(front, directory, on_quota_room);
+	write_pacing_open(front, directory);
 	lookups_init(&front->tally.lookups, &front->usage, front->access_log,
 	    use_history_open(front->access_log, directory,
 		settings_has(front->settings, "janitor")));
@@ -561,6 +563,7 @@ on_close(void *context)
 	collector_close(front->collector);
 	evictor_close(front->evictor);
 	write_quota_close(front->write_quota);
+	write_pacing_close(front);
 	use_history_close(front->tally.lookups.history);
 	access_log_close(front->access_log);
 	usage_reader_deinit(&front->usage);

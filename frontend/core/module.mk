@@ -1,7 +1,7 @@
 $(call library,frontend/core,\
     bridge_port.c bus.c first_user.c front_adopt.c front_memory.c front_pass.c front_port.c \
     front_pause.c front_settings.c \
-    worker/pause_page.c worker/state_file.c worker/worker_page.c \
+    worker/backlog_page.c worker/pause_page.c worker/state_file.c worker/worker_page.c \
     auth/digest_set.c auth/guesses.c auth/hash_permits.c auth/passwords.c \
     call/resp_selection.c call/task_snapshot.c call/tcp_ahead.c \
     call/tcp_call.c call/tcp_copies.c call/tcp_shared.c \
@@ -26,7 +26,7 @@ $(call library,frontend/core,\
     session/session_requests.c session/session_results.c \
     session/session_stop.c session/session_turns.c session/trace.c \
     session/drain_credit.c session/job_print.c session/pop_ledger.c \
-    session/session_shortage.c session/write_quota.c \
+    session/session_shortage.c session/write_pacing.c session/write_quota.c \
     store/buckets.c store/cold_reads.c store/entity_tags.c \
     store/element_edit.c store/list_ref.c \
     store/element_walk.c store/queue_probe.c store/write_effect.c \

@@ -455,6 +455,7 @@ add_indexer(struct draft *draft)
 	add_worker(draft, 0);
 	add_socket(draft, "sink", "sink-0");
 	add_number(draft, "segment_documents", CONFIG_SEGMENT_DOCUMENTS);
+	add_text(draft, "pace_writes", CONFIG_PACE_WRITES);
 	if (is_replicated(draft))
 		settings_add(draft->settings, "replicated", "1");
 }

@@ -42,12 +42,15 @@ static const char *const of_frontends[] = {"connections_max",
 /* The exporter reads these for each request. */
 static const char *const of_exporter[] = {"hold_ms", NULL};
 
+static const char *const of_indexer[] = {"pace_writes", NULL};
+
 static bool
 is_live(struct slice key, enum worker_role role)
 {
 	return text_is_any(key, of_all_workers) ||
 	    (role != WORKER_STORAGED && text_is_any(key, of_memory)) ||
 	    (role == WORKER_EXPORTER && text_is_any(key, of_exporter)) ||
+	    (role == WORKER_INDEXER && text_is_any(key, of_indexer)) ||
 	    (roles[role].is_frontend && text_is_any(key, of_frontends));
 }
 

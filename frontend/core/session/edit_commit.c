@@ -8,6 +8,7 @@
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/session_stop.h"
+#include "frontend/core/session/write_pacing.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/write_client/write_submit.h"
@@ -152,7 +153,10 @@ submit_plan(struct edit_commit *commit, struct error *err)
 		&draft, err) != STATUS_OK)
 		return err->code;
 	commands = batch_builder_since(draft.batch, &draft.begun);
-	if (reservations_hold(front->reservations, commands, commit->ticket))
+	/* After a conflict it has reserved its key, and others wait for it. */
+	if (reservations_hold(front->reservations, commands, commit->ticket) ||
+	    (write_pacing_is_active(front) && commit->conflicts == 0 &&
+		write_pacing_holds(commit->session, commands)))
 		admission = WRITE_HELD;
 	else if (front->usage.page->has_limits)
 		admission = write_quota_admit(

@@ -289,6 +289,7 @@ struct session {
 	struct client_use *address;
 	struct client_use *user; /* NULL also as long as he is nobody by name */
 	uint64_t counted_bytes; /* of all that was taken of the stream */
+	struct paced_session *paced; /* write_pacing.h; usually NULL */
 	/* For trace.h: the request that waits, by its place, and since when. */
 	uint64_t held_place;
 	uint64_t held_ns;

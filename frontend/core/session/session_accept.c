@@ -7,6 +7,7 @@
 #include "frontend/core/session/session_limits.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
+#include "frontend/core/session/write_pacing.h"
 
 /* A connection has this long to log in before another may take its place. */
 #define LOGIN_GRACE_MS 1000u
@@ -196,6 +197,7 @@ session_free(struct session *session)
 	if (session->protocol != NULL)
 		session->protocol->close(session->protocol_state);
 	trace_forget(session);
+	write_pacing_forget(session);
 	pending_writes_deinit(&session->writes);
 	identity_deinit(&session->identity);
 	mem_free(session);

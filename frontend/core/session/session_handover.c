@@ -7,7 +7,7 @@
  *                  request_claim parser_bytes copy_claim replies permit cold
  *                  owner_wait_ms owner_wait_end request arrived_ns delayed_ns
  *                  delayed_end held_place held_ns busy_link next_write
- *                  has_yielded output_wait_end_ns spent_turn_ns
+ *                  has_yielded output_wait_end_ns spent_turn_ns paced
  *   never passed   is_bridge
  *   of the stop    spared_since_ms slow_since_ms is_passed
  */

@@ -17,6 +17,7 @@
 #include "frontend/core/session/session_stop.h"
 #include "frontend/core/session/session_turns.h"
 #include "frontend/core/session/trace.h"
+#include "frontend/core/session/write_pacing.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/write_client/write_client.h"
@@ -347,6 +348,12 @@ submit(struct session *session, struct request *request)
 		    !session_suits_disk(session, request, &err))
 			return err.code == STATUS_OK ||
 			    not_admitted(session, request, WRITE_REFUSED, &err);
+	}
+	if (write_pacing_is_active(front) &&
+	    write_pacing_holds(session,
+		batch_builder_since(request->batch, &request->begun))) {
+		batch_builder_rewind(request->batch, &request->begun);
+		return rerun_request(session, request);
 	}
 	if (UNLIKELY(request->old_bytes > 0 || session->replies.is_granted) &&
 	    !session_expects(session, request->old_bytes)) {

@@ -215,6 +215,8 @@ struct front {
 	    *evictor; /* NULL, unless this worker has the collector */
 	struct access_log *access_log;
 	struct write_quota *write_quota;
+	struct write_pacing *write_pacing;
+	struct backlog_page *backlogs;
 	struct write_client *write_client;
 	struct write_status *write_status;
 	/* Of what clients write: commits.h. NULL: nobody follows it. */

@@ -5,6 +5,7 @@
 #include "common/command/growth.h"
 #include "common/loop/loop.h"
 #include "frontend/core/session/drain_credit.h"
+#include "frontend/core/session/write_pacing.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/server/resp_state.h"
@@ -45,6 +46,24 @@ script_admission_check(const struct script_calls *calls,
 		return write_quota_admit_evaluated(
 		    front->write_quota, &write, err);
 	return admission;
+}
+
+void
+script_admission_count(
+    const struct script_calls *calls, struct batch_cursor commands)
+{
+	struct front *front = TAILQ_FIRST(calls)->resp->tcp->front;
+	const struct script_call *call;
+	struct backlog_weights weights;
+	unsigned count = 0;
+
+	if (!write_pacing_is_active(front))
+		return;
+	TAILQ_FOREACH(call, calls, link)
+		count++;
+	write_pacing_weigh(front, commands, count, &weights);
+	TAILQ_FOREACH(call, calls, link)
+		write_pacing_count_script(call->resp->session, &weights);
 }
 
 static bool

@@ -14,6 +14,10 @@
 enum admission script_admission_check(const struct script_calls *calls,
     struct batch_cursor commands, struct error *err);
 
+/* Counts an admitted commit for its sessions, as write_pacing.h needs. */
+void script_admission_count(
+    const struct script_calls *calls, struct batch_cursor commands);
+
 /*
  * Adds the marker by which a short disk admits a commit that drains a queue.
  * Returns false if the batch has no room.

@@ -524,6 +524,7 @@ submit(struct script_set *set, struct slice bytes, struct error *err)
 		hold_or_refuse(set, admission, err);
 		return STATUS_OK;
 	}
+	script_admission_count(&set->calls, batch_cursor_at_start(&commands));
 	if (is_to_reserve(set, &commands))
 		reservation_keys_add(
 		    &set->keys, batch_cursor_at_start(&commands));

@@ -1,6 +1,8 @@
 /* Turns a client's request into a queued call. */
+#include "common/types/value_module.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/session_memory.h"
+#include "frontend/core/session/write_pacing.h"
 #include "frontend/redis/commands/write_intent.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/script_client/script_client_private.h"
@@ -68,6 +70,20 @@ has_keys(const struct resp *resp)
 	    resp_have_keys(&resp->call);
 }
 
+/* A single command may be here only because it follows a script. */
+static bool
+may_write_document(
+    const struct resp *resp, const struct script_request *request)
+{
+	const struct resp_command *command = resp->call.command;
+
+	if (request->only_loads || (command->flags & CMD_READONLY) != 0)
+		return false;
+	return !request->is_command || command->kind == KIND_COPY ||
+	    resp_value_type(command) == VALUE_HASH ||
+	    resp_value_type(command) == (enum value_type)VALUE_JSON;
+}
+
 static enum answer
 submit_call(struct resp *resp, struct script_request *request,
     const struct slice *arguments, const struct batch_builder *system_writes)
@@ -77,6 +93,10 @@ submit_call(struct resp *resp, struct script_request *request,
 	struct script_call *call;
 	struct error err;
 
+	if (write_pacing_is_active(resp->tcp->front) &&
+	    may_write_document(resp, request) &&
+	    write_pacing_holds_script(resp->session))
+		return ANSWER_WAITS;
 	/* Writes in front come first, and scripts of which some were sent. */
 	if (due > 0 && scripts->last == NULL) {
 		resp->tcp->scripts->has_paused_session = true;

@@ -100,8 +100,7 @@ apply_change(
 	/*
 	 * A `storaged` that has restarted passes all keys until a new filter.
 	 */
-	if (!routes_note_change(&follower->catalog->routes, change->database,
-		change->key, change->sequence) &&
+	if (!routes_note_change(&follower->catalog->routes, change) &&
 	    !key_filter_passes(
 		&follower->filter, change->database, change->key))
 		follower->is_filter_stale = true;

@@ -5,6 +5,8 @@
 #include "common/base/array.h"
 #include "common/codec/append.h"
 #include "common/os/clock.h"
+#include "common/types/value_module.h"
+#include "frontend/core/worker/backlog_page.h"
 #include "frontend/search/query/query.h"
 #include "common/lsm/view/view_reader.h"
 
@@ -79,7 +81,7 @@ index_undefine(struct index *index)
 	index->is_defined = index->is_paused = false;
 	index->is_built = index->is_predecessor = false;
 	index->undefined_ticks = 0;
-	index->behind_since_ms = 0;
+	index->behind_since_ms = index->queried_ms = 0;
 	if (index->shared->dissolving == index)
 		index->shared->dissolving = NULL;
 }
@@ -152,14 +154,19 @@ shed_changes(struct index *largest)
 }
 
 void
-index_note_change(struct index *index, struct slice key, uint64_t sequence)
+index_note_change(struct index *index, const struct change *change)
 {
 	struct index_shared *shared = index->shared;
+	size_t before = buffer_size(&index->changes);
 
-	shared->change_bytes -= buffer_size(&index->changes);
-	varint_append(&index->changes, sequence);
-	varint_sized_append(&index->changes, key);
-	shared->change_bytes += buffer_size(&index->changes);
+	varint_append(&index->changes, change->sequence);
+	varint_sized_append(&index->changes, change->key);
+	shared->change_bytes += buffer_size(&index->changes) - before;
+	index->noted_bytes += buffer_size(&index->changes) - before;
+	if (change->kind == CHANGE_PUT &&
+	    change->type == index_value_type(index))
+		index->load = load_add(index->load, BACKLOG_WRITE_WEIGHT,
+		    shared->view_ns / 1000000);
 	index_note_behind(index);
 	if (shared->change_bytes > shared->change_bytes_max)
 		shed_changes(index);
@@ -231,6 +238,12 @@ index_end_target(struct index *index)
 	mem_free(index->target);
 	index->target = NULL;
 	index->target_ended_ms = clock_monotonic_ms(&clock_system);
+}
+
+enum value_type
+index_value_type(const struct index *index)
+{
+	return index->definition.is_json ? VALUE_JSON : VALUE_HASH;
 }
 
 struct store_source *

@@ -10,6 +10,7 @@
 #ifndef FRONTEND_WORKERS_INDEXER_INDEX_H
 #define FRONTEND_WORKERS_INDEXER_INDEX_H
 
+#include "common/feed/change.h"
 #include "frontend/search/text/analyzer.h"
 #include "frontend/workers/indexer/index_figures.h"
 #include "frontend/workers/indexer/segment_writer.h"
@@ -84,6 +85,11 @@ struct index {
 	uint64_t compared_count; /* of keys, since there are ranges */
 	double progress;
 	uint64_t behind_since_ms; /* 0: it was current when it last worked */
+	/* For backlogs.h: */
+	uint64_t queried_ms; /* 0: never */
+	uint64_t noted_bytes; /* all that were added to `changes` */
+	uint64_t load; /* of the documents that were written */
+	bool is_listed;
 	struct error failure; /* why it could not advance */
 	bool is_paused; /* after that failure, until the next tick */
 	uint64_t slow_turn; /* the last in which a slice was too short */
@@ -109,8 +115,7 @@ void index_set_busy(struct index *index, bool is_busy);
 void index_note_behind(struct index *index);
 
 /* These add pending keys. */
-void
-index_note_change(struct index *index, struct slice key, uint64_t sequence);
+void index_note_change(struct index *index, const struct change *change);
 void index_note_range(struct index *index, const struct key_range *range);
 void index_note_all(struct index *index);
 
@@ -119,6 +124,8 @@ void index_finish_range(struct index *index);
 /* Makes the shared view the new target. The index must have no ranges. */
 void index_set_target(struct index *index);
 void index_end_target(struct index *index);
+
+enum value_type index_value_type(const struct index *index);
 
 /* Points a source at the index's documents, and returns it. */
 struct store_source *

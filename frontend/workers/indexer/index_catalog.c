@@ -363,7 +363,7 @@ index_catalog_tick(struct index_catalog *catalog)
 		if (index->is_defined && !index->is_busy)
 			index_set_busy(index, true);
 		if (index->is_defined || index->command_count > 0 ||
-		    is_worth_keeping(index))
+		    index->is_listed || is_worth_keeping(index))
 			continue;
 		while (index->segment_count > 0) {
 			index_remove_segment(index, index->segment_count - 1);

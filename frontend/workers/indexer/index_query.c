@@ -104,6 +104,10 @@ index_query_choose_index(struct index_query *query)
 	set_answering(query,
 	    earlier != NULL && is_answered_by(query, earlier) ? earlier
 							      : query->index);
+	/* Monitoring polls FT.INFO, and must not slow an import down. */
+	if (index_query_needs_snapshot(query))
+		query->index->queried_ms = query->answering->queried_ms =
+		    clock_monotonic_ms(&clock_system);
 }
 
 bool

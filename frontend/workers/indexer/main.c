@@ -7,7 +7,7 @@
  * Privileges  It reads the store, and writes only DATA/index and RUNTIME/index
  *             (common/worker/sandbox.h).
  * Files       Segments (frontend/search/FORMAT.md), the filter of the ring, and
- *             the files of index_report.h.
+ *             the files of index_report.h and backlogs.h.
  * Signals     SIGTERM requests a restart; SIGINT and SIGHUP are ignored.
  * Exit codes  sysexits: 0 after STOP. Open segments are written first, as far
  *             as SAVE_MS allows. The next process indexes the rest again.
@@ -25,6 +25,7 @@
 #include "common/os/bus_guard.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
+#include "frontend/workers/indexer/backlogs.h"
 #include "frontend/workers/indexer/index_report.h"
 #include "frontend/workers/indexer/index_work.h"
 #include "frontend/workers/indexer/query_queue.h"
@@ -51,6 +52,7 @@ struct indexer {
 	struct index_catalog catalog;
 	struct follower follower;
 	struct query_queue queue;
+	struct backlogs backlogs;
 	struct ipc_server *server;
 	struct damage_reporter *damage;
 	struct loop_timer *turn_timer;
@@ -94,6 +96,7 @@ run_turn(void *context)
 		indexer->failed_ticks = 0;
 		has_work |= indexes_work(&indexer->shared,
 		    clock_monotonic_ns(&clock_system) + BACKGROUND_SLICE_NS);
+		backlogs_publish(&indexer->backlogs, &indexer->shared);
 	}
 	view_reader_rest(indexer->shared.view);
 	schedule_turn(
@@ -225,6 +228,12 @@ init_shared(struct index_shared *shared, const struct settings *settings)
 	TAILQ_INIT(&shared->busy);
 }
 
+static bool
+paces_writes(const struct settings *settings)
+{
+	return strcmp(settings_string(settings, "pace_writes"), "yes") == 0;
+}
+
 static enum status
 on_start(void *context, struct worker *worker, struct error *err)
 {
@@ -256,6 +265,8 @@ on_start(void *context, struct worker *worker, struct error *err)
 	if (ipc_server_create(loop, &server, &indexer->server, err) !=
 	    STATUS_OK)
 		return err->code;
+	backlogs_init(&indexer->backlogs, indexer->follower.runtime_directory);
+	indexer->backlogs.is_enabled = paces_writes(settings);
 	index_report_begin(indexer->follower.runtime_directory);
 	/* This enters the sandbox, which an earlier thread would escape. */
 	worker_ready(worker);
@@ -274,6 +285,7 @@ on_settings(void *context, const struct settings *settings, struct error *err)
 	    memory_budget(BUDGET_CHANGED_KEYS, CHANGE_BYTES_MAX);
 	segment_writer_read_budget(&indexer->shared.writer);
 	query_queue_read_budget(&indexer->queue);
+	indexer->backlogs.is_enabled = paces_writes(settings);
 	return STATUS_OK;
 }
 
@@ -282,6 +294,7 @@ on_close(void *context)
 {
 	struct indexer *indexer = context;
 
+	backlogs_deinit(&indexer->backlogs);
 	query_queue_deinit(&indexer->queue);
 	ipc_server_close(indexer->server);
 	loop_timer_close(indexer->save_timer);

@@ -1,5 +1,5 @@
 $(call library,frontend/workers/indexer,\
-    dissolve_policy.c follower.c ft_info.c index.c index_catalog.c \
+    backlogs.c dissolve_policy.c follower.c ft_info.c index.c index_catalog.c \
     index_report.c index_stale.c index_work.c list_documents.c query_queue.c \
     index_query.c query_start.c \
     routes.c segment_writer.c store_source.c,\

@@ -64,11 +64,11 @@ routes_remove(struct routes *routes, const struct index *index)
 
 /* Each earlier prefix of the key is also one of the route that was found. */
 bool
-routes_note_change(const struct routes *routes, unsigned database,
-    struct slice key, uint64_t sequence)
+routes_note_change(const struct routes *routes, const struct change *change)
 {
+	unsigned database = change->database;
 	size_t count = routes->count;
-	struct slice start = key;
+	struct slice start = change->key;
 	bool is_found = false;
 
 	while ((count = count_up_to(routes, count, database, start)) > 0) {
@@ -79,7 +79,7 @@ routes_note_change(const struct routes *routes, unsigned database,
 		start.size =
 		    text_common_size(start, route->span->start, SIZE_MAX);
 		if (start.size == route->span->start.size) {
-			index_note_change(route->index, key, sequence);
+			index_note_change(route->index, change);
 			is_found = true;
 		}
 	}

@@ -16,8 +16,8 @@ void routes_add(struct routes *routes, struct index *index);
 void routes_remove(struct routes *routes, const struct index *index);
 
 /* Makes the key pending in its indexes. Returns false if it has none. */
-bool routes_note_change(const struct routes *routes, unsigned database,
-    struct slice key, uint64_t sequence);
+bool
+routes_note_change(const struct routes *routes, const struct change *change);
 
 /* The same for a range of stored keys, which may span databases. */
 void routes_note_range(const struct routes *routes,
