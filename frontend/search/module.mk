@@ -3,7 +3,7 @@ $(call library,frontend/search,\
     aggregate/row_grouper.c aggregate/row_sorter.c \
     evaluate/evaluator.c evaluate/number_functions.c evaluate/row_value.c \
     evaluate/scope.c evaluate/text_functions.c evaluate/time_functions.c \
-    evaluate/time_parser.c \
+    evaluate/time_parser.c evaluate/document_filter.c \
     command/cursors.c command/ft_aggregate.c command/ft_search.c \
     command/ft_tagvals.c command/search_command.c match/hits.c match/match.c \
     match/nearest_vectors.c match/proximity.c match/ranking.c match/scoring.c \

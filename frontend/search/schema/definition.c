@@ -7,6 +7,7 @@
 #include "common/command/limits.h"
 #include "common/command/system_keys.h"
 #include "frontend/search/schema/arguments.h"
+#include "frontend/search/schema/expression.h"
 #include "frontend/search/schema/search_message.h"
 
 #define INDEX_DEFINITION_V1 1
@@ -49,8 +50,8 @@ static void
 parse_option(struct arguments *args, struct index_definition *out)
 {
 	static const char *const key_types[] = {"HASH", "JSON", NULL};
-	static const char *const unsupported[] = {"FILTER", "TEMPORARY",
-	    "LANGUAGE_FIELD", "SCORE_FIELD", "PAYLOAD_FIELD", NULL};
+	static const char *const unsupported[] = {"TEMPORARY", "LANGUAGE_FIELD",
+	    "SCORE_FIELD", "PAYLOAD_FIELD", NULL};
 	static const char *const switches[] = {"ENABLE", "DISABLE", NULL};
 	int option = arguments_accept_any(args, index_option_names);
 
@@ -61,6 +62,9 @@ parse_option(struct arguments *args, struct index_definition *out)
 		    arguments_take_choice(args, "ON", key_types) == 1;
 	} else if (arguments_accept(args, "PREFIX")) {
 		parse_prefixes(args, out);
+	} else if (arguments_accept(args, "FILTER")) {
+		out->filter.text = arguments_take(args, "FILTER");
+		out->filter.is_given = out->needs_v2 = true;
 	} else if (arguments_accept(args, "STOPWORDS")) {
 		struct arguments list = arguments_take_list(args, "STOPWORDS");
 
@@ -245,6 +249,69 @@ parse_field(
 	out->fields[out->field_count++] = field;
 }
 
+static unsigned
+add_filter_property(void *context, struct slice name)
+{
+	struct index_filter *filter = context;
+
+	for (unsigned i = 0; i < filter->property_count; i++)
+		if (slice_equal(filter->properties[i].name, name))
+			return i;
+	filter->properties = array_grow(filter->properties,
+	    filter->property_count, sizeof(*filter->properties));
+	filter->properties[filter->property_count] =
+	    (struct filter_property){.name = name};
+	return filter->property_count++;
+}
+
+/* A name is the schema's, or else that of a hash's field or a JSON member. */
+static void
+bind_filter_property(struct arguments *args, struct arena *memory,
+    const struct index_definition *definition, struct filter_property *property)
+{
+	const struct index_field *known =
+	    definition_find_field(definition, property->name);
+	struct buffer path = {0};
+
+	for (size_t i = 0; known == NULL && i < definition->field_count; i++)
+		if (slice_equal(
+			definition->fields[i].identifier, property->name))
+			known = &definition->fields[i];
+	property->is_key =
+	    slice_equal(property->name, slice_of_string("__key"));
+	property->field = known != NULL
+	    ? *known
+	    : (struct index_field){.identifier = property->name};
+	if (known != NULL || property->is_key || !definition->is_json)
+		return;
+	if (!slice_starts_with(property->name, slice_of_string("$")))
+		buffer_append_slice(&path, slice_of_string("$."));
+	buffer_append_slice(&path, property->name);
+	property->field.identifier = arena_dup(memory, buffer_slice(&path));
+	buffer_deinit(&path);
+	parse_path(args, memory, &property->field);
+}
+
+static void
+parse_filter(
+    struct arguments *args, struct arena *memory, struct index_definition *out)
+{
+	struct index_filter *filter = &out->filter;
+	struct filter_property *grown;
+	size_t size;
+
+	filter->root = expression_parse(
+	    filter->text, memory, add_filter_property, filter, args->err);
+	grown = filter->properties;
+	if (grown == NULL)
+		return;
+	size = filter->property_count * sizeof(*grown);
+	filter->properties = memcpy(arena_new(memory, size), grown, size);
+	mem_free(grown);
+	for (unsigned i = 0; i < filter->property_count; i++)
+		bind_filter_property(args, memory, out, &filter->properties[i]);
+}
+
 static enum status
 parse_command(struct slice *stored, struct arena *memory,
     struct index_definition *out, struct error *err)
@@ -266,6 +333,8 @@ parse_command(struct slice *stored, struct arena *memory,
 		    &args, "Fields arguments are missing after SCHEMA");
 	while (arguments_remain(&args))
 		parse_field(&args, memory, out);
+	if (out->filter.is_given && out->filter.root == NULL)
+		parse_filter(&args, memory, out);
 	for (size_t i = first; first > 0 && i < out->field_count; i++)
 		out->fields[i].is_added = true;
 	return err->code;

@@ -93,11 +93,27 @@ struct index_field {
 	uint32_t hnsw_ef_runtime;
 };
 
+struct filter_property {
+	struct slice name;
+	bool is_key;
+	struct index_field field; /* which need not be in the schema */
+};
+
+/* FILTER. Its names keep the meaning that FT.CREATE gave them. */
+struct index_filter {
+	bool is_given;
+	struct slice text;
+	const struct expression *root;
+	struct filter_property *properties; /* by their slots */
+	unsigned property_count;
+};
+
 struct index_definition {
 	bool needs_v2; /* and so the format feature SEARCH_V2 */
 	bool is_json;
 	const struct slice *prefixes; /* at least one, which may be empty */
 	size_t prefix_count;
+	struct index_filter filter;
 	bool has_own_stop_words;
 	const struct slice *stop_words;
 	size_t stop_word_count;

@@ -24,6 +24,7 @@ segment_create(
 	segment->references = 1;
 	segment->indexed = doc_set_create(0);
 	segment->failed = doc_set_create(0);
+	segment->excluded = doc_set_create(0);
 	segment->due_ms = UINT64_MAX;
 	return segment;
 }
@@ -64,6 +65,7 @@ segment_release(struct segment *segment)
 	buffer_deinit(&segment->last_key);
 	doc_set_release(segment->indexed);
 	doc_set_release(segment->failed);
+	doc_set_release(segment->excluded);
 	mem_free(segment);
 }
 

@@ -42,11 +42,13 @@ struct segment {
 	/* The start of its least and greatest keys: see segment_records.c. */
 	struct buffer first_key;
 	struct buffer last_key;
-	/* A live document is in one of these two sets. */
+	/* A live document is in one of these sets. */
 	struct doc_set *indexed;
 	struct doc_set *failed;
+	struct doc_set *excluded; /* by the index's FILTER */
 	uint32_t indexed_count;
 	uint32_t failed_count;
+	uint32_t excluded_count;
 	uint64_t word_count; /* of the indexed documents */
 	uint64_t due_ms; /* no live document is due before */
 	bool is_damaged;
@@ -138,14 +140,16 @@ uint8_t *segment_append(
 static inline uint32_t
 segment_live_count(const struct segment *segment)
 {
-	return segment->indexed_count + segment->failed_count;
+	return segment->indexed_count + segment->failed_count +
+	    segment->excluded_count;
 }
 
 static inline bool
 segment_is_live(const struct segment *segment, uint32_t doc)
 {
 	return doc_set_has(segment->indexed, doc) ||
-	    doc_set_has(segment->failed, doc);
+	    doc_set_has(segment->failed, doc) ||
+	    doc_set_has(segment->excluded, doc);
 }
 
 #endif

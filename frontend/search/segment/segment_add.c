@@ -5,6 +5,7 @@
 #include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/os/progress.h"
+#include "frontend/search/evaluate/document_filter.h"
 #include "frontend/search/segment/segment_columns.h"
 #include "frontend/search/segment/segment_numbers.h"
 #include "frontend/search/segment/segment_vectors.h"
@@ -266,13 +267,13 @@ add_vector(struct addition *add, struct source *source, struct error *err)
 }
 
 static void
-add_failure(struct addition *add, const char *problem)
+add_failure(struct addition *add, struct slice cause, const char *problem)
 {
 	uint8_t suffix[2];
 	struct entry_name name = {.kind = SEGMENT_FAILURE,
 	    .suffix = entry_number_suffix(suffix, add->record.doc)};
 
-	buffer_replace(&add->term, add->field->name);
+	buffer_replace(&add->term, cause);
 	buffer_printf(&add->term, ": %s", problem);
 	memcpy(segment_append(add->segment, &name, buffer_size(&add->term)),
 	    buffer_slice(&add->term).data, buffer_size(&add->term));
@@ -321,7 +322,7 @@ add_field(struct addition *add, const struct index_field *field,
 	else
 		problem = field_visit(source, field, add_value, add, err);
 	if (problem != NULL)
-		add_failure(add, problem);
+		add_failure(add, field->name, problem);
 	else if (!add->has_value &&
 	    (field->flags & (FIELD_INDEXMISSING | FIELD_NOINDEX)) ==
 		FIELD_INDEXMISSING)
@@ -329,6 +330,20 @@ add_field(struct addition *add, const struct index_field *field,
 	/* Many paths into a huge document can take longer than a heartbeat. */
 	if (source->json.size > TERM_BYTES_MAX)
 		progress_report_now();
+}
+
+static void
+apply_filter(struct addition *add, struct source *source, struct slice key,
+    struct error *err)
+{
+	bool passes;
+	const char *problem = document_filter_test(
+	    &add->definition->filter, source, key, &passes, err);
+
+	if (problem != NULL)
+		add_failure(add, slice_of_string("FILTER"), problem);
+	else
+		add->record.is_excluded = !passes;
 }
 
 static void
@@ -363,8 +378,11 @@ segment_add(struct segment *segment, const struct index_definition *definition,
 
 	CHECK(segment->document_count < SEGMENT_DOCUMENTS_MAX);
 	segment->document_count++;
-	for (size_t i = 0; i < definition->field_count &&
-	     !add.record.is_failed && err->code == STATUS_OK;
+	if (definition->filter.is_given)
+		apply_filter(&add, source, key, err);
+	for (size_t i = 0;
+	     i < definition->field_count && !add.record.is_failed &&
+	     !add.record.is_excluded && err->code == STATUS_OK;
 	     i++)
 		add_field(&add, &definition->fields[i], source, err);
 	if (err->code == STATUS_OK)

@@ -2,7 +2,9 @@
  * segment_add - indexes one document into a segment in memory.
  *
  * A document with a problem (field_values.h) is recorded as failed. Its partial
- * entries stay in the segment, and no query sees them.
+ * entries stay in the segment, and no query sees them. A document that FILTER
+ * excludes has a record too: it may pass once one of its fields expires, and a
+ * restart need not read it again.
  */
 #ifndef FRONTEND_SEARCH_SEGMENT_SEGMENT_ADD_H
 #define FRONTEND_SEARCH_SEGMENT_SEGMENT_ADD_H

@@ -34,7 +34,8 @@ take_record(const struct segment *segment, struct slice *list,
 	    !varint_take(list, &words))
 		return false;
 	out->doc = doc;
-	out->word_count = (uint32_t)(words >> 1);
+	out->word_count = (uint32_t)(words >> 2);
+	out->is_excluded = (words & 2) != 0;
 	out->is_failed = (words & 1) != 0;
 	return varint_take(list, &out->version.sequence) &&
 	    varint_take(list, &out->version.since_ms) &&
@@ -95,8 +96,8 @@ segment_add_record(struct segment *segment, struct slice key,
 {
 	struct entry_name name = name_of(key);
 	struct slice tail = text_behind(key, name.suffix.size);
-	uint64_t numbers[] = {
-	    (uint64_t)record->word_count << 1 | record->is_failed,
+	uint64_t numbers[] = {(uint64_t)record->word_count << 2 |
+		(uint64_t)record->is_excluded << 1 | record->is_failed,
 	    record->version.sequence, record->version.since_ms,
 	    record->version.due_ms, tail.size};
 	uint8_t bytes[POSTING_BYTES + 5 * VARINT_BYTES_MAX + ENTRY_HEAD_BYTES];
@@ -192,13 +193,19 @@ void
 segment_set_live(
     struct segment *segment, const struct segment_record *record, bool is_live)
 {
-	uint32_t *count = record->is_failed ? &segment->failed_count
-					    : &segment->indexed_count;
+	struct doc_set **set = &segment->indexed;
+	uint32_t *count = &segment->indexed_count;
 
 	if (segment_is_live(segment, record->doc) == is_live)
 		return;
-	doc_set_put(record->is_failed ? &segment->failed : &segment->indexed,
-	    record->doc, is_live);
+	if (record->is_failed) {
+		set = &segment->failed;
+		count = &segment->failed_count;
+	} else if (record->is_excluded) {
+		set = &segment->excluded;
+		count = &segment->excluded_count;
+	}
+	doc_set_put(set, record->doc, is_live);
 	if (!is_live) {
 		(*count)--;
 		segment->word_count -= record->word_count;

@@ -14,6 +14,7 @@ struct segment_record {
 	uint32_t doc;
 	uint32_t word_count;
 	bool is_failed; /* the document cannot be indexed */
+	bool is_excluded; /* by the index's FILTER */
 	struct document_version version;
 };
 

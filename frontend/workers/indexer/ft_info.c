@@ -128,6 +128,9 @@ write_definition(
 	    add_name(&map, "key_type"), definition->is_json ? "JSON" : "HASH");
 	resp_write_command(add_name(&map, "prefixes"), definition->prefixes,
 	    definition->prefix_count);
+	if (definition->filter.is_given)
+		resp_write_bulk(
+		    add_name(&map, "filter"), definition->filter.text);
 	if (definition->language != 0)
 		resp_write_simple(add_name(&map, "default_language"),
 		    language_names[definition->language]);

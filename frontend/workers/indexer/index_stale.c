@@ -219,6 +219,7 @@ copy_live(const struct segment *segment)
 
 	doc_set_unite(live, segment->indexed);
 	doc_set_unite(live, segment->failed);
+	doc_set_unite(live, segment->excluded);
 	return live;
 }
 

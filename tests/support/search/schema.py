@@ -3,6 +3,7 @@
 import dataclasses
 import json
 import struct
+from collections.abc import Callable
 from typing import Any
 
 from support.search.vectors import Shape
@@ -62,6 +63,18 @@ class Row:
         return value.decode() if isinstance(value, bytes) else value
 
 
+# The expressions of FILTER, for a key and its row; "" is none.
+FILTERS: dict[str, Callable[[str, Row], bool]] = {
+    "": lambda key, row: True,
+    "@kind == 'book' || !contains(@__key, '1')":
+        lambda key, row: row.first("kind") == "book" or "1" not in key,
+    "@n + 0 >= -12 || !exists(@n)":
+        lambda key, row: row.first("n") is None or row.first("n") >= -12,
+    "exists(@text) == exists(@title)":
+        lambda key, row: (row.document.members.get("text") is None) ==
+        (row.first("title") is None)}
+
+
 @dataclasses.dataclass
 class Index:
     name: str
@@ -71,6 +84,7 @@ class Index:
     field_count: int = len(FIELDS)
     stop_words: tuple[str, ...] = STOP_WORDS
     is_chinese: bool = False
+    filter: str = ""
     rows: dict[str, Row] = dataclasses.field(default_factory=dict, repr=False)
 
     def fields(self, *types: str) -> list[Field]:
@@ -91,6 +105,7 @@ class Index:
                 "ON", "JSON" if self.is_json else "HASH",
                 "PREFIX", len(self.prefixes), *self.prefixes, *stop_words,
                 *("LANGUAGE", "chinese") * self.is_chinese,
+                *(("FILTER", self.filter) if self.filter else ()),
                 "SCHEMA", *(word for field in self.fields()
                             for word in self.declare(field)))
 
@@ -109,7 +124,7 @@ class Index:
                 row = previous.get(key)
                 if row is None or row.document is not document:
                     row = self.make_row(document)
-                if row is not None:
+                if row is not None and FILTERS[self.filter](key, row):
                     self.rows[key] = row
 
     def make_row(self, document: Document) -> Row | None:
