@@ -53,7 +53,7 @@ count_words(const struct query_node *node)
 
 	for (const struct query_term *term = node->terms; term != NULL;
 	     term = term->next)
-		count += 1U + term->follows_gap;
+		count++;
 	return count;
 }
 

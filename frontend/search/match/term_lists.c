@@ -1,9 +1,6 @@
 #include "frontend/search/match/term_lists.h"
 
-#include "frontend/search/text/term_pattern.h"
-
-/* A fuzzy comparison tries about this many alignments. */
-#define FUZZY_STEPS 16U
+#include "frontend/search/query/term_fit.h"
 
 struct expansion {
 	struct term_lists *lists;
@@ -63,14 +60,8 @@ static bool
 fits_term(void *context, struct slice text)
 {
 	struct expansion *state = context;
-	const struct query_term *term = state->term;
-	bool is_fuzzy = term->kind == TERM_FUZZY;
 
-	return text.size > 0 &&
-	    budget_spend(state->budget,
-		text.size * (is_fuzzy ? FUZZY_STEPS : term->text.size)) &&
-	    (is_fuzzy ? term_is_within_edits(term->text, text, term->edits)
-		      : term_pattern_matches(term->text, text));
+	return term_fits(state->term, text, state->budget);
 }
 
 static void
@@ -142,8 +133,7 @@ expand_phrase(struct expansion *state)
 
 		(void)budget_spend(state->budget,
 		    (buffer_size(starts) + list.size) / OCCURRENCE_BYTES);
-		distance += 1U + term->follows_gap;
-		keep_followed(starts, list, distance);
+		keep_followed(starts, list, ++distance);
 	}
 	yield_list(state, buffer_slice(starts));
 }

@@ -146,7 +146,6 @@ create_phrase(struct lexer *lexer, struct slice text)
 			continue;
 		*link = create_term(
 		    lexer, TERM_EXACT, buffer_slice(&lexer->token), false);
-		(*link)->follows_gap = word.follows_gap;
 		link = &(*link)->next;
 	}
 	return first;

@@ -30,7 +30,6 @@ struct query_term {
 	struct slice text; /* folded, if the field is */
 	struct slice stem;
 	bool is_stem_a_word; /* the stem's own stem is the same */
-	bool follows_gap; /* in a phrase, as in struct word */
 	struct query_term *next;
 };
 

@@ -122,11 +122,9 @@ add_some_words(struct addition *add, struct word_reader *reader)
 			ends[i + 1] - ends[i])};
 	if (add->segment != NULL)
 		entry_map_prefetch(&add->segment->entries, names, count);
-	for (size_t i = 0; i < count && problem == NULL; i++) {
-		add->gap += words[i].follows_gap;
+	for (size_t i = 0; i < count && problem == NULL; i++)
 		if (!words[i].is_stop_word)
 			problem = add_word(add, names[i].suffix);
-	}
 	progress_report();
 	return problem;
 }

@@ -3,6 +3,9 @@
  *
  * Documents, queries and highlighting all read with it, so they agree on the
  * words and on their positions.
+ *
+ * Between two runs of Han characters it yields a break: a word that is not
+ * written in the text. So no run of a query matches across both.
  */
 #ifndef FRONTEND_SEARCH_TEXT_WORD_READER_H
 #define FRONTEND_SEARCH_TEXT_WORD_READER_H
@@ -10,14 +13,8 @@
 #include "frontend/search/text/analyzer.h"
 
 struct word {
-	struct slice written; /* in the text, with its escapes */
-	bool is_han;
+	struct slice written; /* with its escapes; empty for a break */
 	bool is_stop_word; /* which has no position */
-	/*
-	 * One position stays free before the word. That separates two runs of
-	 * Han characters, so that no run of a query matches across both.
-	 */
-	bool follows_gap;
 };
 
 /* The owner sets the first three members, and zeroes the rest. */
@@ -26,7 +23,7 @@ struct word_reader {
 	struct slice rest;
 	bool keeps_stop_words; /* as ordinary words */
 	bool is_after_han; /* the last word with a position was one */
-	bool has_run_ended; /* since that word */
+	bool has_run_ended; /* at a stop word that is not Han */
 };
 
 /* Appends the next word to `folded`. Returns false at the end. */

@@ -28,7 +28,7 @@ HAN = "\u4e00-\u9fff"
 # A run of Han characters, or another word of a Chinese text.
 CHINESE_PIECE = re.compile(
     r"[%s]+|(?:\\.|[^\s，%s%s])+" % (HAN, HAN, PUNCTUATION))
-# Has the position between two runs.
+# Counts as a word between two runs.
 GAP = ""
 SPECIAL = re.compile(r"[ %s]" % PUNCTUATION)
 
