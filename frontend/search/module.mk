@@ -5,7 +5,9 @@ $(call library,frontend/search,\
     evaluate/scope.c evaluate/text_functions.c evaluate/time_functions.c \
     evaluate/time_parser.c evaluate/document_filter.c \
     command/cursors.c command/ft_aggregate.c command/ft_search.c \
-    command/ft_tagvals.c command/search_command.c match/hits.c match/match.c \
+    command/ft_tagvals.c command/search_command.c \
+    highlight/extracts.c highlight/highlighter.c highlight/text_style.c \
+    highlight/word_marker.c match/hits.c match/match.c \
     match/nearest_vectors.c match/proximity.c match/ranking.c match/scoring.c \
     match/snapshot.c match/term_counts.c match/term_lists.c match/top_list.c \
     match/vector_ranges.c query/parse_ranges.c \

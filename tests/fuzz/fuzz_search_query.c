@@ -1,15 +1,20 @@
 /*
- * The first byte selects FT.SEARCH or FT.AGGREGATE, and the protocol. Each line
- * after it is an argument. The command must end, and return its memory.
+ * The first byte selects FT.SEARCH or FT.AGGREGATE, the protocol, and the
+ * index's language. Each line after it is an argument. The command must end,
+ * and return its memory.
  */
 #include "common/base/text.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/search/small_index.h"
 
-static struct small_index shop;
+#define SCHEMA                                                        \
+	"SCHEMA $.t AS t TEXT INDEXEMPTY $.g AS g TAG INDEXEMPTY "    \
+	"INDEXMISSING "                                               \
+	"$.n AS n NUMERIC $.p AS p GEO $n AS hidden NUMERIC NOINDEX " \
+	"$.v AS v VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2"
 
 static void
-fill_shop(void)
+fill_shop(struct small_index *shop, const char *definition)
 {
 	static const char *const documents[] = {
 	    "{\"t\":\"folding chairs fold\",\"g\":\"red\",\"n\":1,\"v\":[1,2]}",
@@ -18,30 +23,31 @@ fill_shop(void)
 	    "{\"g\":\"red\",\"n\":0,\"p\":\"1,2\",\"v\":[0,0]}",
 	    "{\"n\":\"wrong\"}",
 	    "{}",
+	    "{\"t\":\" 坐火车，车上有WiFi。"
+	    " the\\t\\\"red\\\" e\\\\-mail \"}",
 	};
 
-	CHECK(small_index_init(&shop,
-	    slice_of_string(
-		"ON JSON SCHEMA $.t AS t TEXT INDEXEMPTY "
-		"$.g AS g TAG INDEXEMPTY INDEXMISSING $.n AS n NUMERIC $.p AS "
-		"p GEO "
-		"$.v AS v VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2"),
-	    ' '));
+	CHECK(small_index_init(shop, slice_of_string(definition), ' '));
 	for (size_t i = 0; i < sizeof(documents) / sizeof(documents[0]); i++)
-		small_index_put(&shop, slice_of(&"abcdef"[i], 1),
+		small_index_put(shop, slice_of(&"abcdefg"[i], 1),
 		    slice_of_string(documents[i]));
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	static const char *const definitions[] = {
+	    "ON JSON " SCHEMA, "ON JSON LANGUAGE chinese " SCHEMA};
+	static struct small_index shops[2];
 	struct search_command command;
+	struct small_index *shop;
 
-	if (shop.segment == NULL)
-		fill_shop();
 	if (size == 0)
 		return 0;
-	small_index_begin(&shop, data[0] % 2 == 0 ? &ft_search : &ft_aggregate,
+	shop = &shops[data[0] / 4 % 2];
+	if (shop->segment == NULL)
+		fill_shop(shop, definitions[shop - shops]);
+	small_index_begin(shop, data[0] % 2 == 0 ? &ft_search : &ft_aggregate,
 	    slice_of(data + 1, size - 1), 2U + data[0] / 2 % 2, &command);
 	while (!search_command_step(&command))
 		continue;
@@ -49,7 +55,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		? buffer_size(&command.reply.bytes) > 0
 		: command.budget.error.code == STATUS_INVALID);
 	search_command_deinit(&command);
-	cursors_expire(&shop.cursors, UINT64_MAX);
-	CHECK(shop.query_memory.bytes == 0 && shop.cursors.bytes == 0);
+	cursors_expire(&shop->cursors, UINT64_MAX);
+	CHECK(shop->query_memory.bytes == 0 && shop->cursors.bytes == 0);
 	return 0;
 }

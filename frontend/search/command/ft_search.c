@@ -4,6 +4,7 @@
 #include "common/base/text.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/search/command/search_command.h"
+#include "frontend/search/highlight/highlighter.h"
 #include "frontend/search/match/hits.h"
 #include "frontend/search/query/parse_ranges.h"
 #include "frontend/search/query/query_parser.h"
@@ -16,6 +17,7 @@ struct output {
 	struct slice name;
 	const struct query_vector *distance;
 	const struct index_field *field;
+	const struct text_style *style; /* of the field, or NULL */
 	bool is_key;
 	struct output *next;
 };
@@ -33,6 +35,8 @@ struct search {
 	struct output *outputs;
 	struct output **last_output;
 	size_t output_count;
+	struct text_styles styles;
+	struct highlighter highlighter;
 	struct hits hits;
 	uint64_t hit_count;
 	size_t item_count;
@@ -82,9 +86,8 @@ parse_fields(struct query *query, struct arguments list)
 static void
 parse_option(struct search *search, struct query *query, struct arguments *args)
 {
-	static const char *const unsupported[] = {"HIGHLIGHT", "SUMMARIZE",
-	    "PAYLOAD", "WITHPAYLOADS", "EXPLAINSCORE", "EXPANDER", "FORMAT",
-	    NULL};
+	static const char *const unsupported[] = {"PAYLOAD", "WITHPAYLOADS",
+	    "EXPLAINSCORE", "EXPANDER", "FORMAT", NULL};
 
 	if (arguments_accept(args, "LIMIT")) {
 		search->page = query_take_page(args);
@@ -111,7 +114,8 @@ parse_option(struct search *search, struct query *query, struct arguments *args)
 		add_filter(query, parse_filter(query, args));
 	} else if (arguments_accept(args, "GEOFILTER")) {
 		add_filter(query, parse_geo_filter(query, args));
-	} else if (!query_take_option(query, args)) {
+	} else if (!query_take_option(query, args) &&
+	    !text_styles_take_option(&search->styles, query, args)) {
 		arguments_refuse(args, unsupported);
 	}
 }
@@ -147,25 +151,63 @@ has_output(const void *context, struct slice name)
 	return output != NULL;
 }
 
-static void
-add_output(struct search *search, const struct query *query,
-    struct slice identifier, struct slice name)
+/* Returns NULL if the name is taken, or after a failure. */
+static struct output *
+create_output(
+    struct search *search, const struct query *query, struct slice name)
 {
 	struct output *output;
 
 	if (!budget_spend(query->budget, search->output_count++) ||
 	    has_output(search, name))
-		return;
+		return NULL;
 	output = budget_new(query->budget, sizeof(*output));
 	output->name = name;
+	*search->last_output = output;
+	search->last_output = &output->next;
+	return output;
+}
+
+static void
+add_output(struct search *search, const struct query *query,
+    struct slice identifier, struct slice name)
+{
+	struct output *output = create_output(search, query, name);
+
+	if (output == NULL)
+		return;
 	output->distance = query_find_distance(query, identifier);
 	output->is_key = output->distance == NULL &&
 	    slice_equal(identifier, slice_of_string("__key")) &&
 	    definition_find_field(query->definition, identifier) == NULL;
 	if (output->distance == NULL && !output->is_key)
 		output->field = reply_resolve_field(query, identifier);
-	*search->last_output = output;
-	search->last_output = &output->next;
+	output->style = text_styles_find(&search->styles, query, output->field);
+}
+
+/* Without RETURN, these take the place of the hash's own fields. */
+static void
+add_styled_outputs(struct search *search, const struct query *query)
+{
+	const struct index_definition *definition = query->definition;
+
+	if (definition->is_json && search->has_content)
+		budget_fail(query->budget,
+		    "ERR HIGHLIGHT or SUMMARIZE of JSON requires RETURN with "
+		    "the fields");
+	for (size_t i = 0; i < definition->field_count; i++) {
+		const struct index_field *field = &definition->fields[i];
+		const struct text_style *style =
+		    text_styles_find(&search->styles, query, field);
+		struct output *output = style != NULL
+		    ? create_output(search, query, field->identifier)
+		    : NULL;
+
+		if (output != NULL) {
+			output->field = field;
+			output->style = style;
+		}
+	}
 }
 
 static void
@@ -188,6 +230,8 @@ resolve_outputs(struct search *search, const struct query *query)
 		add_output(search, query, vector->name, vector->name);
 	if (search->is_sorted)
 		add_output(search, query, search->sort_name, search->sort_name);
+	if (text_styles_are_set(&search->styles))
+		add_styled_outputs(search, query);
 }
 
 static void
@@ -205,10 +249,30 @@ parse(struct search_command *command, struct arguments *args)
 	if (search->is_sorted)
 		resolve_order(search, query);
 	resolve_outputs(search, query);
+	if (text_styles_are_set(&search->styles))
+		highlighter_init(&search->highlighter, query, &command->reply);
 	hits_init(&search->hits, query, &command->snapshot,
 	    &(struct hits_options){.order = search->order,
 		.count_max = search->page.end,
 		.needs_scores = search->has_scores});
+}
+
+static void
+write_field(struct search_command *command, const struct output *output,
+    struct doc_ref ref)
+{
+	struct search *search = command->state;
+	struct slice value;
+	enum loaded loaded = snapshot_load(&command->snapshot, ref,
+	    output->field, query_loads_arrays(&command->query), &value);
+
+	if (loaded == LOADED_NOTHING)
+		return;
+	if (output->style != NULL)
+		highlighter_add_pair(&search->highlighter, output->style,
+		    output->name, value, loaded == LOADED_CONTAINER);
+	else
+		reply_add_pair(&command->reply, output->name, value);
 }
 
 static void
@@ -221,7 +285,6 @@ write_content(struct search_command *command, const struct hit *hit)
 	for (const struct output *output = search->outputs; output != NULL;
 	     output = output->next) {
 		char memory[FIELD_NUMBER_BYTES];
-		struct slice value;
 		double distance;
 
 		if (output->is_key)
@@ -232,11 +295,8 @@ write_content(struct search_command *command, const struct hit *hit)
 			&search->hits, hit, output->distance, &distance))
 			reply_add_pair(reply, output->name,
 			    field_format_number(distance, memory));
-		else if (output->field != NULL &&
-		    snapshot_load(&command->snapshot, hit->ref, output->field,
-			query_loads_arrays(&command->query),
-			&value) != LOADED_NOTHING)
-			reply_add_pair(reply, output->name, value);
+		else if (output->field != NULL)
+			write_field(command, output, hit->ref);
 	}
 	if (!search->has_return)
 		reply_add_document(reply, &command->query, &command->snapshot,
@@ -312,6 +372,7 @@ deinit(struct search_command *command)
 	struct search *search = command->state;
 
 	hits_deinit(&search->hits);
+	highlighter_deinit(&search->highlighter);
 }
 
 const struct command_type ft_search = {

@@ -161,7 +161,8 @@ load_first(void *context, const struct document_match *match)
 		return false;
 	load->found = (kind & (DOCUMENT_NUMBER | DOCUMENT_BOOLEAN)) != 0
 	    ? LOADED_NUMBER
-	    : LOADED_TEXT;
+	    : kind == DOCUMENT_STRING ? LOADED_TEXT
+				      : LOADED_CONTAINER;
 	if (kind == DOCUMENT_STRING)
 		document_unescape(match->value, load->out);
 	else if (kind == DOCUMENT_BOOLEAN)
@@ -180,7 +181,7 @@ load_next(void *context, const struct document_match *match)
 	buffer_append_byte(
 	    load->out, load->found != LOADED_NOTHING ? ',' : '[');
 	buffer_append_slice(load->out, match->value);
-	load->found = LOADED_TEXT;
+	load->found = LOADED_CONTAINER;
 	return buffer_size(load->out) <= load->bytes_max;
 }
 

@@ -35,6 +35,7 @@ enum loaded {
 	LOADED_NOTHING,
 	LOADED_TEXT,
 	LOADED_NUMBER, /* of JSON */
+	LOADED_CONTAINER, /* the text of a JSON array or object */
 };
 
 /*

@@ -11,6 +11,7 @@ import re
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
+from support.search.highlights import Sought
 from support.search.nearness import Limits, Operand, positions_of
 from support.search.schema import Field, Index, fold_tag
 from support.search.words import (CHINESE_PIECE, GAP, HAN, STEMS, STOP_WORDS,
@@ -54,6 +55,7 @@ class Conditions:
         self.keeps_stop_words = chance.random() < 0.1
         self.text_fields = index.fields("TEXT")  # INFIELDS narrows them
         self.parameters: list[str | bytes] = []
+        self.sought: list[Sought] = []  # the conditions that are not negated
 
     def options(self) -> list:
         """Returns the arguments that the conditions so far need."""
@@ -92,7 +94,16 @@ class Conditions:
         return {key for key, row in self.rows.items()
                 if not terms.isdisjoint(row.terms[name])}
 
+    def forms(self, word: str, field: Field) -> list[str]:
+        is_exact = self.is_verbatim or "NOSTEM" in field.options
+        return [word] if is_exact else STEMS.get(word, word).split(" ")
+
+    def seek_word(self, word: str) -> None:
+        self.sought.append(
+            lambda field: [[form] for form in self.forms(word, field)])
+
     def with_phrase(self, fields: list[Field], words: list[str]) -> set[str]:
+        self.sought.append(lambda _: [words])
         wanted = " %s " % " ".join(words)
         return {key for field in fields
                 for key in self.with_term(field, {words[0]})
@@ -179,11 +190,9 @@ class Conditions:
     def word(self, fields: list[Field]) -> Condition:
         word = self.chance.choice([one for one in (*ALL_WORDS, "absent")
                                    if one not in self.index.stop_words])
-        keys = set()
-        for field in fields:
-            is_exact = self.is_verbatim or "NOSTEM" in field.options
-            keys |= self.with_term(field, {word} if is_exact else set(
-                STEMS.get(word, word).split(" ")))
+        self.seek_word(word)
+        keys = set().union(*(self.with_term(field, set(self.forms(word, field)))
+                             for field in fields))
         text = self.term(vary_case(self.chance, word))
         if self.index.stop_words and self.chance.random() < 0.1:
             return Condition("%s %s" % (self.index.stop_words[0], text),
@@ -205,6 +214,7 @@ class Conditions:
                                 self.chance.choice(("q", "qq")), 1)
             text = "%" * edits + word + "%" * edits
             words = {one for one in known if edit_distance(word, one) <= edits}
+        self.sought.append(lambda _: [[one] for one in words])
         return Condition(text, set().union(
             *(self.with_term(field, words) for field in fields)))
 
@@ -238,13 +248,14 @@ class Conditions:
     def near_operand(self, fields: list[Field], words: list[str]) -> Operand:
         """Takes a word, a union or a phrase from the start of the list."""
         def accepted(word: str) -> set[tuple[str, str]]:
-            return {(field.name, one) for field in fields for one in (
-                [word] if self.is_verbatim or "NOSTEM" in field.options else
-                STEMS.get(word, word).split(" "))}
+            self.seek_word(word)
+            return {(field.name, one) for field in fields
+                    for one in self.forms(word, field)}
 
         word, kind = words.pop(0), self.chance.random()
         if kind < 0.2 and words:
             phrase = [word, words.pop(0)]
+            self.sought.append(lambda _: [phrase])
             return Operand('"%s"' % " ".join(map(escape, phrase)), [
                 {(field.name, one) for field in fields} for one in phrase])
         if kind < 0.4:
@@ -309,9 +320,11 @@ class Conditions:
     def tree(self, depth: int, leaf: Callable[[], Condition]) -> Condition:
         if depth == 0 or self.chance.random() < 0.3:
             return leaf()
+        sought_count = len(self.sought)
         left = self.tree(depth - 1, leaf)
         sign = self.chance.choice("&&&|||--~w")
         if sign == "-":
+            del self.sought[sought_count:]
             return Condition("-" + self.operand(left, ATOM),
                              self.rows.keys() - left.keys, UNARY)
         if sign == "w":

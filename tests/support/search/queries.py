@@ -8,6 +8,7 @@ from typing import Any
 
 from support.search.aggregations import Pipeline, sort_missing_last
 from support.search.conditions import Conditions
+from support.search.highlights import Highlights
 from support.search.replies import Hit, pairs, parse_hits, parse_rows
 from support.search.schema import FIELDS, Index, Row
 from support.search.vectors import is_close
@@ -33,7 +34,8 @@ class Query:
     def check(self, *kinds: str) -> None:
         """Raises AssertionError. The kinds name the check_*() methods."""
         kind = self.chance.choice(kinds or (
-            ("ranking", "sorting") * 6 + ("aggregate", "nearest") * 3 +
+            ("ranking", "sorting") * 6 +
+            ("aggregate", "nearest", "highlight") * 3 +
             ("vector_range", "vector_range", "summary")))
         try:
             getattr(self, "check_" + kind)()
@@ -73,6 +75,7 @@ class Query:
             options += ["INFIELDS", 1, conditions.text_fields[0].name]
         text, keys, _ = conditions.query()
         if chance.random() < 0.05 and not self.index.is_chinese:
+            conditions.sought.clear()
             (text, keys, _), limits = conditions.near_words(
                 conditions.text_fields)
             options += limits.options()
@@ -83,6 +86,10 @@ class Query:
         if chance.random() < 0.05:
             options += ["FILTER", "n", "(-5", 12]
             keys &= conditions.with_value(FIELDS["n"], lambda n: -5 < n <= 12)
+        if chance.random() < 0.05:
+            circle, within = conditions.circle()
+            options += ["GEOFILTER", "place", *map(str, circle)]
+            keys &= within
         self.counts["selective"] += 0 < len(keys) < len(self.rows)
         return [text, *options], keys
 
@@ -103,7 +110,7 @@ class Query:
                              json.loads(found))
             assert found == expected, (name, expected, found)
 
-    def check_page(self, words: list, keys: list[str]) -> None:
+    def check_page(self, words: list, keys: list[str]) -> list[Hit]:
         chance = self.chance
         offset, count, members = 0, 10, {}
         if chance.random() < 0.8:
@@ -112,13 +119,15 @@ class Query:
             words = [*words, "LIMIT", offset, count]
         if chance.random() < 0.7:
             members = {"title": "title", "n": "n", "other_name": "note"}
-            words = [*words, "RETURN", 6, "title", "n", "absent",
+            words = [*words, "RETURN", 7, "title", "n", "absent", "__key",
                      "$." * self.index.is_json + "note", "AS", "other_name"]
         hits = self.search_all_nodes(len(keys), *words)
         self.check_order(hits, keys[offset:offset + count])
         for hit in hits:
+            assert not members or hit.content.pop("__key") == hit.key.encode()
             self.check_content(self.rows[hit.key], hit.content, members)
             assert not members or hit.content.keys() <= members.keys(), hit
+        return hits
 
     def check_ranking(self) -> None:
         """The model has no scores. It takes the node's, and orders by them."""
@@ -136,24 +145,52 @@ class Query:
         self.check_order(hits, ranked)
         self.check_page(words, ranked)
 
-    def sort(self, keys: Collection[str], name: str, direction: str) -> list:
+    def sort_value(self, key: str, name: str) -> str | float | None:
+        value = self.rows[key].first(name)
         is_folded = "UNF" not in FIELDS[name].options
+        return value.lower() if is_folded and type(value) is str else value
 
-        def value_of(key: str) -> str | float | None:
-            value = self.rows[key].first(name)
-            return value.lower() if is_folded and type(value) is str else value
-
+    def sort(self, keys: Collection[str], name: str, direction: str) -> list:
         return sort_missing_last(
             sorted(keys, key=self.sequence, reverse=direction == "DESC"),
-            value_of, direction)
+            lambda key: self.sort_value(key, name), direction)
 
     def check_sorting(self) -> None:
         words, keys = self.selection()
         name = self.chance.choice(["kind", *(
             field.name for field in self.index.fields("NUMERIC", "TEXT"))])
         direction = self.chance.choice(("ASC", "DESC"))
-        self.check_page([*words, "SORTBY", name, direction],
-                        self.sort(keys, name, direction))
+        has_sort_keys = self.chance.random() < 0.3
+        words += ["SORTBY", name, direction] + ["WITHSORTKEYS"] * has_sort_keys
+        hits = self.check_page(words, self.sort(keys, name, direction))
+        for hit in hits * has_sort_keys:
+            found = hit.sort_key and (
+                float(hit.sort_key[1:]) if hit.sort_key.startswith(b"#") else
+                hit.sort_key.removeprefix(b"$").decode())
+            assert found == self.sort_value(hit.key, name), hit
+
+    def check_highlight(self) -> None:
+        words, keys = self.selection()
+        model = Highlights(self.chance, self.index, self.conditions.sought)
+        fields = self.index.fields("TEXT")
+        for hit in self.search_all_nodes(
+                len(keys), *words, *model.options, "RETURN", len(fields),
+                *(field.name for field in fields)):
+            for field in fields:
+                stored = self.rows[hit.key].document.members.get(field.member)
+                if stored is None:
+                    continue
+                found = hit.content[field.name].decode()
+                if self.index.is_json and self.conditions.dialect > 2:
+                    found, = json.loads(found)
+                elif isinstance(stored, list):
+                    found = json.loads(found)
+                if not isinstance(stored, list):
+                    stored = [stored if self.index.is_json else stored.decode()]
+                    found = [found]
+                for text, one in zip(stored, found, strict=True):
+                    self.counts["marked characters"] += model.check(
+                        field, text, one)
 
     def check_aggregate(self) -> None:
         text, keys, _ = self.conditions.query()
