@@ -18,11 +18,13 @@ $(call library,frontend/search,\
     segment/segment_numbers.c segment/segment_pool.c \
     segment/segment_records.c \
     segment/segment_vectors.c source/field_values.c text/analyzer.c \
-    text/term_pattern.c text/word_reader.c text/words.c vector/vector_code.c \
+    text/term_pattern.c text/word_reader.c text/words.c vector/byte_code.c \
+    vector/vector_code.c \
     vector/vector_kernel.c vector/vector_value.c,\
     common/net common/os common/lsm/table frontend/search/schema \
     frontend/redis/protocol,\
     -lm -lstemmer -lutf8proc)
 $(call unit_tests,frontend/search,\
-    test_query_cost test_segment_pool test_snapshot test_vector_code,\
+    test_byte_code test_nearest_vectors test_query_cost \
+    test_segment_pool test_snapshot test_vector_code,\
     tests/support/search)

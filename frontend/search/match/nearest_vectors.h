@@ -5,6 +5,9 @@
  * candidate unless enough others are certainly nearer. Candidates are then read
  * from the store, the most promising first, until none can be among the
  * nearest.
+ *
+ * HNSW first scans the bits of a segment, and then the bytes of the vectors
+ * that remain.
  */
 #ifndef FRONTEND_SEARCH_MATCH_NEAREST_VECTORS_H
 #define FRONTEND_SEARCH_MATCH_NEAREST_VECTORS_H

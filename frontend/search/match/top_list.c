@@ -12,6 +12,19 @@ top_list_deinit(struct top_list *list)
 	mem_free(list->items);
 }
 
+/* Sorting takes up to two pointers for each item. */
+static size_t
+item_cost(const struct top_list *list)
+{
+	return list->item_bytes + 2 * sizeof(void *);
+}
+
+void
+top_list_refund(const struct top_list *list)
+{
+	budget_refund(list->budget, list->count * item_cost(list));
+}
+
 static void
 swap(const struct top_list *list, uint8_t *a, uint8_t *b)
 {
@@ -56,8 +69,7 @@ top_list_offer(struct top_list *list, void *item)
 		}
 		return true;
 	}
-	/* Sorting takes up to two pointers for each item. */
-	if (!budget_charge(list->budget, list->item_bytes + 2 * sizeof(void *)))
+	if (!budget_charge(list->budget, item_cost(list)))
 		return true;
 	list->items = array_reserve(list->items, list->count, &list->capacity,
 	    CAPACITY_MIN, list->item_bytes);

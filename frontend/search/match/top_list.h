@@ -22,6 +22,9 @@ struct top_list {
 
 void top_list_deinit(struct top_list *list);
 
+/* Call once for a list that ends before its query does. */
+void top_list_refund(const struct top_list *list);
+
 static inline void *
 top_list_at(const struct top_list *list, size_t index)
 {

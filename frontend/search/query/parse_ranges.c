@@ -5,7 +5,6 @@
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "frontend/search/source/field_values.h"
-#include "frontend/search/vector/vector_code.h"
 #include "frontend/search/vector/vector_value.h"
 
 #define CIRCLE_NUMBERS 3 /* longitude, latitude and radius */
@@ -102,7 +101,7 @@ parse_vector(
 	vector->radius = radius;
 	vector->exact = budget_new(budget, shape->dimensions * sizeof(double));
 	vector->prepared =
-	    budget_new(budget, shape->dimensions * sizeof(float));
+	    budget_new(budget, shape->dimensions * sizeof(double));
 	problem = vector_from_blob(shape, blob, vector->exact);
 	if (blob.size != vector_blob_bytes(shape))
 		budget_fail(budget,

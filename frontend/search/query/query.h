@@ -41,7 +41,7 @@ struct field_mask {
 struct query_vector {
 	const struct index_field *field;
 	double *exact;
-	float *prepared;
+	double *prepared;
 	double radius; /* infinite for KNN */
 	uint32_t number; /* among the query's ranges */
 	struct slice name; /* of the distance; empty: it is not returned */

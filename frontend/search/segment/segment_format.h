@@ -14,6 +14,7 @@
 #define ENTRY_SUFFIX_BYTES_MAX (KEY_BYTES_MAX - ENTRY_HEAD_BYTES)
 
 enum segment_entry_kind {
+	SEGMENT_BYTE_CODES = 'b',
 	SEGMENT_CENTER = 'c',
 	SEGMENT_DOCUMENT_KEYS = 'd',
 	SEGMENT_FAILURE = 'f',
@@ -28,7 +29,7 @@ enum segment_entry_kind {
 	SEGMENT_STEM = 's',
 	SEGMENT_TERM = 't',
 	SEGMENT_SEVERAL_NUMBERS = 'u',
-	SEGMENT_CODES = 'v',
+	SEGMENT_BIT_CODES = 'v',
 	SEGMENT_RECORDS = 'z', /* sorts last */
 };
 

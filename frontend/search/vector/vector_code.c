@@ -4,15 +4,13 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/rng.h"
-#include "frontend/search/vector/vector_value.h"
 
 /* Fewer bits give bounds that exclude too few vectors. */
 #define CODE_BITS_MIN 384U
 #define CODE_BITS_STEP ((size_t)8 * VECTOR_ROWS_STEP)
 #define ROTATION_ROUNDS 4
 #define ROTATION_SEED 1
-#define DEVIATIONS_FLAT 4.0F
-#define DEVIATIONS_HNSW 3.0F
+#define DEVIATIONS 3.0F
 /* Covers the rounding of the tables, if the signs describe a vector exactly. */
 #define UNEXPLAINED_MIN 0.05F
 /* The relative error of the calculations in floats, generously. */
@@ -62,20 +60,6 @@ vector_block_bytes(const struct vector_shape *shape)
 {
 	return sizeof(struct block_factors) +
 	    count_bits(shape) / 8 * VECTOR_LANES;
-}
-
-void
-vector_prepare(
-    const struct vector_shape *shape, const double *vector, float *out)
-{
-	size_t count = shape->dimensions;
-	double square = shape->metric == VECTOR_COSINE
-	    ? vector_dot(vector, vector, count)
-	    : 0;
-	double factor = square > 0 ? 1 / sqrt(square) : 1;
-
-	for (size_t i = 0; i < count; i++)
-		out[i] = (float)(vector[i] * factor);
 }
 
 static float
@@ -140,7 +124,7 @@ rotate(quad *quads, size_t count)
 }
 
 static void
-find_residual(const struct vector_shape *shape, const float *vector,
+find_residual(const struct vector_shape *shape, const double *vector,
     const uint8_t *center, struct residual *out)
 {
 	size_t bytes = shape->dimensions * sizeof(float);
@@ -150,7 +134,8 @@ find_residual(const struct vector_shape *shape, const float *vector,
 
 	out->size = count_bits(shape);
 	memset(out->numbers, 0, out->size * sizeof(float));
-	memcpy(out->numbers, vector, bytes);
+	for (size_t i = 0; i < shape->dimensions; i++)
+		out->numbers[i] = (float)vector[i];
 	for (size_t at = 0; at < bytes; at += sizeof(quad)) {
 		quad *part = &out->quads[at / sizeof(quad)];
 		quad origin = {0};
@@ -178,7 +163,7 @@ signs_of(quad value)
 }
 
 void
-vector_encode(const struct vector_shape *shape, const float *vector,
+vector_encode(const struct vector_shape *shape, const double *vector,
     const uint8_t *center, uint8_t *block, unsigned lane)
 {
 	uint8_t *codes = block + sizeof(struct block_factors) + lane;
@@ -261,7 +246,7 @@ fill_tables(struct vector_probe *probe, const struct residual *residual)
 
 void
 vector_probe_init(struct vector_probe *probe, const struct vector_shape *shape,
-    const float *query, const uint8_t *center)
+    const double *query, const uint8_t *center)
 {
 	struct residual residual;
 	float center_length;
@@ -272,8 +257,7 @@ vector_probe_init(struct vector_probe *probe, const struct vector_shape *shape,
 	center_length = sqrtf(residual.center_square);
 	probe->kernel = vector_kernel_pick();
 	probe->rows = residual.size / 8;
-	probe->reach =
-	    (shape->is_hnsw ? DEVIATIONS_HNSW : DEVIATIONS_FLAT) * length +
+	probe->reach = DEVIATIONS * length +
 	    ROUNDING * center_length * sqrtf((float)residual.size);
 	probe->slack = ROUNDING * (center_length + length);
 	if (shape->metric == VECTOR_L2) {

@@ -1,5 +1,5 @@
 /*
- * vector_code - one bit for each dimension, and the distances that it implies.
+ * vector_code - one bit for each dimension, and distances that are probable.
  *
  * The method is RaBitQ (Gao and Long, 2024). For a vector x, a query q and any
  * center c, each metric is a term of x, plus a term of q, minus a multiple of
@@ -37,16 +37,12 @@ struct vector_bounds {
 
 size_t vector_block_bytes(const struct vector_shape *shape);
 
-/* Converts a vector for the functions below. COSINE scales it to length 1. */
-void vector_prepare(
-    const struct vector_shape *shape, const double *vector, float *out);
-
-void vector_encode(const struct vector_shape *shape, const float *vector,
+/* These take a vector from vector_prepare(). */
+void vector_encode(const struct vector_shape *shape, const double *vector,
     const uint8_t *center, uint8_t *block, unsigned lane);
-
 void
 vector_probe_init(struct vector_probe *probe, const struct vector_shape *shape,
-    const float *query, const uint8_t *center);
+    const double *query, const uint8_t *center);
 
 /* Returns a bit for each vector that may be within `limit`, and its bounds. */
 uint32_t vector_probe_block(const struct vector_probe *probe,

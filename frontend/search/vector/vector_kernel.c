@@ -12,6 +12,7 @@
  * page. The kernels advance a quarter faster, to cover its factors too.
  */
 #define PREFETCH_BYTES 4096
+#define CACHE_LINE_BYTES 64U
 
 void
 vector_kernel_plain(const uint8_t *codes, const uint8_t *tables, size_t rows,
@@ -31,10 +32,19 @@ vector_kernel_plain(const uint8_t *codes, const uint8_t *tables, size_t rows,
 	}
 }
 
+int32_t
+byte_kernel_plain(const int8_t *bytes, const int16_t *levels, size_t count)
+{
+	int32_t sum = 0;
+
+	for (size_t i = 0; i < count; i++)
+		sum += bytes[i] * levels[i];
+	return sum;
+}
+
 #if defined(__x86_64__)
 
 #define STEP_BYTES ((size_t)VECTOR_ROWS_STEP * VECTOR_LANES)
-#define CACHE_LINE_BYTES 64U
 
 static inline __attribute__((always_inline)) void
 prefetch_step(const uint8_t *codes, size_t first)
@@ -91,6 +101,36 @@ sum_avx2(const uint8_t *codes, const uint8_t *tables, size_t rows,
 	    (void *)(sums + 16), _mm256_permute2x128_si256(low, high, 0x31));
 }
 
+static __attribute__((target("avx2"))) __m256i
+multiply_avx2(const int8_t *bytes, const int16_t *levels)
+{
+	return _mm256_madd_epi16(
+	    _mm256_cvtepi8_epi16(_mm_loadu_si128((const void *)bytes)),
+	    _mm256_loadu_si256((const void *)levels));
+}
+
+static __attribute__((target("avx2"))) int32_t
+dot_avx2(const int8_t *bytes, const int16_t *levels, size_t count)
+{
+	__m256i sums = _mm256_setzero_si256();
+	size_t at = 0;
+	__m128i half;
+
+	for (; at + CACHE_LINE_BYTES <= count; at += CACHE_LINE_BYTES) {
+		__builtin_prefetch(bytes + at + PREFETCH_BYTES, 0, 2);
+		for (size_t i = 0; i < CACHE_LINE_BYTES; i += BYTE_KERNEL_STEP)
+			sums = _mm256_add_epi32(sums,
+			    multiply_avx2(bytes + at + i, levels + at + i));
+	}
+	for (; at < count; at += BYTE_KERNEL_STEP)
+		sums = _mm256_add_epi32(
+		    sums, multiply_avx2(bytes + at, levels + at));
+	half = _mm_add_epi32(
+	    _mm256_castsi256_si128(sums), _mm256_extracti128_si256(sums, 1));
+	half = _mm_hadd_epi32(half, half);
+	return _mm_cvtsi128_si32(_mm_hadd_epi32(half, half));
+}
+
 #elif defined(__aarch64__)
 
 static void
@@ -118,6 +158,27 @@ sum_neon(const uint8_t *codes, const uint8_t *tables, size_t rows,
 		vst1q_u16(sums + 8 * i, totals[i]);
 }
 
+static int32_t
+dot_neon(const int8_t *bytes, const int16_t *levels, size_t count)
+{
+	int32x4_t sums[4] = {0};
+
+	for (size_t at = 0; at < count; at += BYTE_KERNEL_STEP) {
+		if (at % CACHE_LINE_BYTES == 0)
+			__builtin_prefetch(bytes + at + PREFETCH_BYTES);
+		for (size_t i = 0; i < 4; i += 2) {
+			int16x8_t x = vmovl_s8(vld1_s8(bytes + at + 4 * i));
+			int16x8_t y = vld1q_s16(levels + at + 4 * i);
+
+			sums[i] = vmlal_s16(
+			    sums[i], vget_low_s16(x), vget_low_s16(y));
+			sums[i + 1] = vmlal_high_s16(sums[i + 1], x, y);
+		}
+	}
+	return vaddvq_s32(vaddq_s32(
+	    vaddq_s32(sums[0], sums[1]), vaddq_s32(sums[2], sums[3])));
+}
+
 #endif
 
 vector_kernel *
@@ -131,4 +192,17 @@ vector_kernel_pick(void)
 		return sum_neon;
 #endif
 	return vector_kernel_plain;
+}
+
+byte_kernel *
+byte_kernel_pick(void)
+{
+#if defined(__x86_64__)
+	if (__builtin_cpu_supports("avx2"))
+		return dot_avx2;
+#elif defined(__aarch64__)
+	if ((getauxval(AT_HWCAP) & HWCAP_ASIMD) != 0)
+		return dot_neon;
+#endif
+	return byte_kernel_plain;
 }

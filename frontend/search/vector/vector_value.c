@@ -9,6 +9,8 @@
 
 #define LANES 8
 #define HALF_MAX 65504.0
+/* Only a FLOAT64 vector can have a smaller square, or one that is zero. */
+#define SQUARE_MIN 1e-100
 #define NOT_FINITE "a component of the vector is not finite, or out of range"
 
 size_t
@@ -66,6 +68,22 @@ load_component(enum vector_type type, const uint8_t *bytes, size_t index)
 	return fabs(value) <= FLT_MAX ? value : INFINITY;
 }
 
+/* A cosine ignores the scale, but tiny squares would underflow on the way. */
+static void
+enlarge_if_tiny(const struct vector_shape *shape, double *vector)
+{
+	size_t count = shape->dimensions;
+	double widest = 0;
+
+	if (shape->metric != VECTOR_COSINE || shape->type != VECTOR_FLOAT64 ||
+	    vector_dot(vector, vector, count) >= SQUARE_MIN)
+		return;
+	for (size_t i = 0; i < count; i++)
+		widest = fmax(widest, fabs(vector[i]));
+	for (size_t i = 0; i < count && widest > 0; i++)
+		vector[i] /= widest;
+}
+
 const char *
 vector_from_blob(
     const struct vector_shape *shape, struct slice blob, double *out)
@@ -81,7 +99,10 @@ vector_from_blob(
 	else
 		for (size_t i = 0; i < count; i++)
 			out[i] = load_component(shape->type, blob.data, i);
-	return isfinite(vector_dot(out, out, count)) ? NULL : NOT_FINITE;
+	if (!isfinite(vector_dot(out, out, count)))
+		return NOT_FINITE;
+	enlarge_if_tiny(shape, out);
+	return NULL;
 }
 
 /*
@@ -168,7 +189,22 @@ vector_from_json(
 		if (!isfinite(out[i]))
 			return NOT_FINITE;
 	}
+	enlarge_if_tiny(shape, out);
 	return document_next(&items, &item) ? wrong : NULL;
+}
+
+void
+vector_prepare(
+    const struct vector_shape *shape, const double *vector, double *out)
+{
+	size_t count = shape->dimensions;
+	double square = shape->metric == VECTOR_COSINE
+	    ? vector_dot(vector, vector, count)
+	    : 0;
+	double factor = square > 0 ? 1 / sqrt(square) : 1;
+
+	for (size_t i = 0; i < count; i++)
+		out[i] = vector[i] * factor;
 }
 
 /* Separate sums let the compiler vectorize without reordering. */

@@ -12,11 +12,18 @@
 
 size_t vector_blob_bytes(const struct vector_shape *shape);
 
-/* These fill `dimensions` numbers, and return NULL or the reason of failure. */
+/*
+ * These fill `dimensions` numbers, and return NULL or the reason of failure.
+ * For COSINE they may scale the vector.
+ */
 const char *vector_from_blob(
     const struct vector_shape *shape, struct slice blob, double *out);
 const char *vector_from_json(
     const struct vector_shape *shape, struct slice array, double *out);
+
+/* Copies a vector for its codes. COSINE scales it to length 1. */
+void vector_prepare(
+    const struct vector_shape *shape, const double *vector, double *out);
 
 double vector_dot(const double *a, const double *b, size_t count);
 

@@ -3,7 +3,7 @@
 
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/search/command/cursors.h"
-#include "frontend/search/vector/vector_code.h"
+#include "frontend/search/segment/segment_vectors.h"
 #include "frontend/workers/indexer/index.h"
 #include "frontend/workers/indexer/index_commands.h"
 
@@ -159,13 +159,13 @@ write_placeholders(struct info_map *info)
 static double
 code_bytes(const struct index_definition *definition)
 {
-	size_t bytes = 0;
+	double bytes = 0;
 
 	for (size_t i = 0; i < definition->field_count; i++)
 		if (definition->fields[i].type == FIELD_VECTOR)
 			bytes +=
-			    vector_block_bytes(&definition->fields[i].vector);
-	return (double)bytes / VECTOR_LANES;
+			    segment_vector_bytes(&definition->fields[i].vector);
+	return bytes;
 }
 
 static void

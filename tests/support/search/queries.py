@@ -243,6 +243,10 @@ class Query:
             assert sequences == sorted(set(sequences)), (sequences, hits)
         self.counts["neighbours"] += len(hits)
 
+    def count_misses(self, count: int) -> None:
+        assert count == 0 or self.index.shape.algorithm == "HNSW", count
+        self.counts["missed neighbours"] += count
+
     def check_nearest(self) -> None:
         text, vector, distances = self.vector_query()
         count = self.chance.choice((1, 3, 10, 40))
@@ -257,9 +261,9 @@ class Query:
                                        *EVERYTHING):
             assert total == len(hits) == len(nearest), (total, hits, nearest)
             self.check_distances(hits, name, distances)
-            self.counts["missed neighbours"] += sum(
+            self.count_misses(sum(
                 not is_close(max(distances[hit.key], nearest[-1]), nearest[-1])
-                for hit in hits)
+                for hit in hits))
 
     def check_vector_range(self) -> None:
         text, vector, distances = self.vector_query()
@@ -276,4 +280,4 @@ class Query:
                                        *EVERYTHING):
             assert total == len(hits), (total, hits)
             self.check_distances(hits, "d", inside)
-            self.counts["missed neighbours"] += len(inside) - total
+            self.count_misses(len(inside) - total)

@@ -10,6 +10,8 @@
 #include "tests/support/suite.h"
 
 #define BLOCKS 8U
+/* Of their 256 bounds, 0.7 are expected to fail at three deviations. */
+#define MISSES_MAX 4U
 
 static void
 the_chosen_kernel_equals_the_plain_one(void)
@@ -42,7 +44,7 @@ struct spread {
 
 static void
 draw(struct rng *rng, const struct vector_shape *shape,
-    const struct spread *spread, double *exact, float *prepared)
+    const struct spread *spread, double *exact, double *prepared)
 {
 	for (unsigned i = 0; i < shape->dimensions; i++)
 		exact[i] = spread->offset +
@@ -60,14 +62,16 @@ count_misses(struct rng *rng, const struct vector_shape *shape,
 	static double query[SEARCH_DIMENSIONS_MAX];
 	static double exact[SEARCH_DIMENSIONS_MAX];
 	static float center[SEARCH_DIMENSIONS_MAX];
-	static float prepared[SEARCH_DIMENSIONS_MAX];
+	static double prepared[SEARCH_DIMENSIONS_MAX];
 	uint8_t *block = mem_new(vector_block_bytes(shape));
 	double distances[VECTOR_LANES];
 	struct vector_bounds bounds;
 	struct vector_probe probe;
 	unsigned misses = 0;
 
-	draw(rng, shape, spread, exact, center);
+	draw(rng, shape, spread, exact, prepared);
+	for (unsigned i = 0; i < shape->dimensions; i++)
+		center[i] = (float)prepared[i];
 	draw(rng, shape, spread, query, prepared);
 	vector_probe_init(&probe, shape, prepared, (uint8_t *)center);
 	for (unsigned i = 0; i < VECTOR_LANES; i++) {
@@ -101,21 +105,21 @@ bounds_hold_for_any_size_and_scale(void)
 	for (size_t i = 0; i < 3 * SUITE_COUNT(sizes); i++)
 		for (size_t j = 0; j < SUITE_COUNT(spreads); j++) {
 			struct vector_shape shape = {VECTOR_FLOAT64,
-			    (enum vector_metric)(i % 3), sizes[i / 3], false};
+			    (enum vector_metric)(i % 3), sizes[i / 3], true};
 			unsigned misses = 0;
 			float widest = 0;
 
 			for (unsigned k = 0; k < BLOCKS; k++)
 				misses += count_misses(
 				    &rng, &shape, &spreads[j], &widest);
-			if (misses > 1)
+			if (misses > MISSES_MAX)
 				printf("metric %u, size %u, spread %zu: %u "
 				       "misses\n",
 				    shape.metric, shape.dimensions, j, misses);
-			CU_ASSERT(misses <= 1);
+			CU_ASSERT(misses <= MISSES_MAX);
 			if (j == 0 && shape.metric == VECTOR_COSINE &&
 			    shape.dimensions > 1000)
-				CU_ASSERT(widest < 0.35F);
+				CU_ASSERT(widest < 0.27F);
 		}
 }
 
