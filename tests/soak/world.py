@@ -15,6 +15,7 @@ from support.nodes.metrics import metric
 from support.nodes.node import PATIENCE, Node
 
 CACHE_DATABASE, QUOTA_DATABASE, LISTING_DATABASE, SEARCH_DATABASE = 1, 2, 3, 4
+IMPORT_DATABASE = 5
 LIMIT_BYTES = 1 << 20
 # Small memtables cause flushes and compactions within seconds.
 SETTINGS = """
