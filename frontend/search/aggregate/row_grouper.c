@@ -174,16 +174,14 @@ row_grouper_add(struct row_grouper *grouper, struct row *row)
 bool
 row_grouper_next(struct row_grouper *grouper, struct row *row)
 {
+	struct row_group **next = top_list_next(&grouper->order);
 	unsigned slot = grouper->first_column;
 	const struct row_group *group;
 	struct slice keys;
 
-	if (grouper->yielded == grouper->order.count)
+	if (next == NULL)
 		return false;
-	if (grouper->yielded == 0)
-		top_list_sort(&grouper->order);
-	group = *(struct row_group **)top_list_at(
-	    &grouper->order, grouper->yielded++);
+	group = *next;
 	keys = group->named.name;
 	for (size_t i = 0; i < grouper->key_count; i++)
 		row->properties[slot++].value = row_value_take(&keys);
@@ -191,6 +189,6 @@ row_grouper_next(struct row_grouper *grouper, struct row *row)
 		row->properties[slot++].value = reduction_result(
 		    &grouper->reducers[i], &group->reductions[i], row);
 	row->hit.ref = group->first_document;
-	row->position = (struct row_position){.rank = grouper->yielded};
+	row->position = (struct row_position){.rank = grouper->order.yielded};
 	return true;
 }

@@ -17,7 +17,6 @@ struct row_grouper {
 	unsigned first_column; /* the slot of the first key in a group's row */
 	struct name_table groups;
 	struct top_list order;
-	size_t yielded;
 	struct buffer bytes;
 };
 

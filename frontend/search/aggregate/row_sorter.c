@@ -105,19 +105,17 @@ row_sorter_add(struct row_sorter *sorter, struct row *row)
 bool
 row_sorter_next(struct row_sorter *sorter, struct row *row)
 {
+	struct kept_row **next = top_list_next(&sorter->rows);
 	const struct kept_row *kept;
 	struct slice values;
 
-	if (sorter->yielded == sorter->rows.count)
+	if (next == NULL)
 		return false;
-	if (sorter->yielded == 0)
-		top_list_sort(&sorter->rows);
-	kept =
-	    *(struct kept_row **)top_list_at(&sorter->rows, sorter->yielded++);
+	kept = *next;
 	values = text_behind(slice_of(kept->bytes, kept->size), kept->key_size);
 	for (unsigned i = 0; i < row->count; i++)
 		row->properties[i].value = row_value_take(&values);
 	row->hit = kept->hit;
-	row->position = (struct row_position){.rank = sorter->yielded};
+	row->position = (struct row_position){.rank = sorter->rows.yielded};
 	return true;
 }

@@ -8,7 +8,6 @@ struct row_sorter {
 	struct sort_key *keys;
 	size_t key_count;
 	struct top_list rows; /* a later LIMIT may lower its count_max */
-	size_t yielded;
 	struct buffer bytes;
 };
 

@@ -75,6 +75,7 @@ step(struct search_command *command)
 	struct search_reply *reply = &command->reply;
 	struct entry_name first = {
 	    .kind = SEGMENT_TERM, .field = listing->field->number};
+	const struct slice *tag;
 
 	if (listing->part < command->snapshot.part_count) {
 		segment_scan(command->snapshot.parts[listing->part].segment,
@@ -82,15 +83,13 @@ step(struct search_command *command)
 		listing->part++;
 		return false;
 	}
-	top_list_sort(&listing->sorted);
-	resp_write_set(&reply->bytes, reply->protocol, listing->sorted.count);
-	for (size_t i = 0; i < listing->sorted.count; i++) {
-		const struct slice *tag = top_list_at(&listing->sorted, i);
-
-		if (reply_reserve(reply, tag->size))
-			resp_write_bulk(&reply->bytes, *tag);
-	}
-	return true;
+	if (listing->sorted.yielded == 0)
+		resp_write_set(
+		    &reply->bytes, reply->protocol, listing->sorted.count);
+	tag = top_list_next(&listing->sorted);
+	if (tag != NULL && reply_reserve(reply, tag->size))
+		resp_write_bulk(&reply->bytes, *tag);
+	return tag == NULL;
 }
 
 static void

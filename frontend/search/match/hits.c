@@ -1,5 +1,7 @@
 #include "frontend/search/match/hits.h"
 
+#include "common/base/arithmetic.h"
+
 struct pending_hit {
 	struct doc_ref ref;
 	float score;
@@ -202,16 +204,13 @@ hits_step(struct hits *hits, struct hit *out)
 			match_next_part(hits);
 		break;
 	case HITS_REORDERING:
-		if (rank_pending(hits))
-			break;
-		top_list_sort(hits->result);
-		hits->phase = HITS_YIELDING;
+		if (!rank_pending(hits))
+			hits->phase = HITS_YIELDING;
 		break;
 	case HITS_YIELDING:
-		if (hits->yielded < hits->result->count &&
-		    hits->yielded < hits->options.count_max) {
-			*out = *(struct hit *)top_list_at(
-			    hits->result, hits->yielded++);
+		if (hits->result->yielded <
+		    u64_min(hits->result->count, hits->options.count_max)) {
+			*out = *(struct hit *)top_list_next(hits->result);
 			return true;
 		}
 		hits->phase = HITS_ENDED;

@@ -42,7 +42,6 @@ struct hits {
 	struct nearest_vectors nearest;
 	struct ranking ranking;
 	struct top_list *result;
-	size_t yielded;
 	struct buffer pending; /* one segment's hits, to be yielded or ranked */
 };
 

@@ -3,16 +3,21 @@
 #include <stdlib.h>
 
 #include "common/base/array.h"
+#include "common/base/rng.h"
+#include "common/codec/append.h"
 
 #define CAPACITY_MIN 16U
+#define SORTED_AT_ONCE_MAX 4096U
+#define SORT_STEPS 12U /* for each of those */
 
 void
 top_list_deinit(struct top_list *list)
 {
 	mem_free(list->items);
+	buffer_deinit(&list->pivots);
 }
 
-/* Sorting takes up to two pointers for each item. */
+/* The two pointers allow for spare capacity, and for qsort_r(). */
 static size_t
 item_cost(const struct top_list *list)
 {
@@ -80,21 +85,51 @@ top_list_offer(struct top_list *list, void *item)
 	return false;
 }
 
-/* Millions of items take seconds, during which the worker must stay alive. */
-static int
-compare_in_time(const void *a, const void *b, void *context)
+/* Moves a random item of the range to its final place, and returns that. */
+static size_t
+partition(struct top_list *list, size_t start, size_t end)
 {
-	const struct top_list *list = context;
+	struct rng rng = rng_seeded(start + end);
+	size_t last = end - 1;
 
-	return budget_spend(list->budget, 1)
-	    ? list->compare(a, b, list->context)
-	    : 0;
+	swap(list, top_list_at(list, start + rng_below(&rng, end - start)),
+	    top_list_at(list, last));
+	for (size_t i = start; i < last && budget_spend(list->budget, 1); i++)
+		if (precedes(list, i, last))
+			swap(list, top_list_at(list, i),
+			    top_list_at(list, start++));
+	swap(list, top_list_at(list, start), top_list_at(list, last));
+	return start;
 }
 
-void
-top_list_sort(struct top_list *list)
+/* An incremental quicksort: the items behind each pivot wait for later. */
+static void
+sort_next_range(struct top_list *list)
 {
-	if (list->count > 0)
-		qsort_r(list->items, list->count, list->item_bytes,
-		    compare_in_time, list);
+	struct buffer *pivots = &list->pivots;
+	size_t start = list->sorted_end;
+	size_t end = list->count;
+
+	if (buffer_size(pivots) > 0) {
+		pivots->end -= sizeof(uint64_t);
+		end = u64_load(pivots->data + pivots->end);
+	}
+	while (end - start > SORTED_AT_ONCE_MAX && budget_is_ok(list->budget)) {
+		u64_append(pivots, end);
+		end = partition(list, start, end);
+	}
+	if (budget_spend(list->budget, SORT_STEPS * (end - start)))
+		qsort_r(top_list_at(list, start), end - start, list->item_bytes,
+		    list->compare, list->context);
+	list->sorted_end = end + 1;
+}
+
+void *
+top_list_next(struct top_list *list)
+{
+	if (list->yielded == list->count)
+		return NULL;
+	if (list->yielded == list->sorted_end)
+		sort_next_range(list);
+	return top_list_at(list, list->yielded++);
 }

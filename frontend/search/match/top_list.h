@@ -6,6 +6,7 @@
 #ifndef FRONTEND_SEARCH_MATCH_TOP_LIST_H
 #define FRONTEND_SEARCH_MATCH_TOP_LIST_H
 
+#include "common/base/buffer.h"
 #include "frontend/search/query/query_budget.h"
 
 /* The owner sets the members up to `context`, and zeroes the rest. */
@@ -18,6 +19,9 @@ struct top_list {
 	size_t count;
 	size_t capacity;
 	uint8_t *items; /* a heap, once the list is full */
+	size_t yielded;
+	size_t sorted_end; /* the items before it are in their final places */
+	struct buffer pivots; /* the ends of the unsorted ranges, as a stack */
 };
 
 void top_list_deinit(struct top_list *list);
@@ -41,7 +45,10 @@ top_list_last(const struct top_list *list)
 /* Returns true if an item was dropped, which is then in *item. */
 bool top_list_offer(struct top_list *list, void *item);
 
-/* Puts the items in order. None may be offered afterwards. */
-void top_list_sort(struct top_list *list);
+/*
+ * Returns the next item in order, or NULL. None may be offered afterwards. Each
+ * call sorts only as far as it must, so that other queries get their turns.
+ */
+void *top_list_next(struct top_list *list);
 
 #endif

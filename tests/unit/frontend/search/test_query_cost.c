@@ -19,6 +19,7 @@ static struct buffer reply;
 static size_t steps;
 static unsigned reads;
 static unsigned step_reads_max;
+static size_t step_steps_max;
 
 static bool
 count_read(struct source *source, struct slice key, struct error *err)
@@ -100,11 +101,15 @@ search(const char *lines)
 	small_index_begin(
 	    &shop, &ft_search, slice_of_string(lines), 2, &command);
 	command.budget.clock = &counting;
-	steps = reads = step_reads_max = 0;
+	steps = step_steps_max = reads = step_reads_max = 0;
 	while (!has_ended) {
+		size_t spent = steps + command.budget.steps;
 		unsigned before = reads;
 
 		has_ended = search_command_step(&command);
+		spent = steps + command.budget.steps - spent;
+		if (spent > step_steps_max)
+			step_steps_max = spent;
 		if (reads - before > step_reads_max)
 			step_reads_max = reads - before;
 	}
@@ -221,6 +226,22 @@ a_step_reads_one_document(void)
 }
 
 static void
+a_long_result_is_sorted_in_pieces(void)
+{
+	const char *at;
+
+	open_shop();
+	CU_ASSERT(search("*\nNOCONTENT\nSORTBY\ng\nDESC\nLIMIT\n0\n99999") ==
+	    DOCUMENTS);
+	CU_ASSERT(step_steps_max < 7 * DOCUMENTS);
+	at = (const char *)reply.data;
+	for (unsigned i = DOCUMENTS; i-- > 0 && (at = strchr(at, 'k')) != NULL;)
+		CU_ASSERT_FATAL(strtoul(++at, NULL, 10) == i);
+	CU_ASSERT(at != NULL);
+	close_shop();
+}
+
+static void
 several_ranges_are_decided_in_passes(void)
 {
 	unsigned expected = 0;
@@ -249,6 +270,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_scored_pattern_is_expanded_once),
 	    SUITE_CASE(scores_do_not_depend_on_spare_memory),
 	    SUITE_CASE(a_step_reads_one_document),
+	    SUITE_CASE(a_long_result_is_sorted_in_pieces),
 	    SUITE_CASE(several_ranges_are_decided_in_passes),
 	};
 
