@@ -56,7 +56,7 @@
 
 /* A stored cursor of SCAN: frontend/redis/commands/scan_cursor.h. */
 #define SCAN_CURSOR_KEY_PREFIX "scan/"
-/* A large value before its move to a client key: staged_value.h. */
+/* A large value before its move to a client key: staged_key.h. */
 #define STAGED_KEY_PREFIX "staged:"
 /* The reply of scripts that the leader ran: replicator/writes/README.md. */
 #define SCRIPT_MARK_KEY_PREFIX "scripts/"

@@ -9,6 +9,7 @@ $(call library,common/types,\
     json/document_module.c json/stream_groups_json.c \
     json/element_json.c json/elements_json.c json/hash_json.c json/list_json.c \
     json/set_json.c json/sorted_set_json.c json/stream_json.c \
+    json/json_parts.c json/json_stream_state.c json/json_token.c \
     json/value_json.c,common/base common/codec common/document,\
     -ljansson -lm)
 $(call unit_tests,common/types,\

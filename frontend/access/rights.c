@@ -174,6 +174,23 @@ uses_of(struct slice mutation)
 	return uses[mutation_command_of(mutation)->access];
 }
 
+/* Only DEL and SET can discard whatever a key holds. */
+static bool
+may_discard(const struct user *user)
+{
+	return may_run(user, "del") || may_run(user, "set");
+}
+
+static bool
+may_write_module(const struct user *user, const struct command *command)
+{
+	const struct value_module *module = command->value.size > 0
+	    ? value_module(command_put_type(command))
+	    : NULL;
+
+	return module != NULL && may_run(user, module->write_command);
+}
+
 static bool
 may_mutate(const struct user *user, const struct command *command)
 {
@@ -181,10 +198,8 @@ may_mutate(const struct user *user, const struct command *command)
 	    mutation_command_of(command->value);
 	const char *permission = mutation_op_of(command->value)->permission;
 
-	/* Only DEL and SET can discard whatever a key holds. */
 	if (equivalent->access == MUTATION_OVERWRITE &&
-	    (command->flags & COMMAND_IF_ABSENT) == 0 &&
-	    !may_run(user, "del") && !may_run(user, "set"))
+	    (command->flags & COMMAND_IF_ABSENT) == 0 && !may_discard(user))
 		return false;
 	return may_run(
 	    user, permission != NULL ? permission : equivalent->name);
@@ -215,6 +230,12 @@ may_run_equivalent(const struct user *user, const struct command *command)
 		break;
 	case COMMAND_ELEMENTS:
 		return may_mutate(user, command);
+	case COMMAND_EXTENSION:
+		if (may_write_module(user, command) &&
+		    (may_discard(user) ||
+			(command->flags & COMMAND_IF_ABSENT) != 0))
+			return true;
+		break;
 	default:
 		break;
 	}
@@ -246,6 +267,20 @@ rights_write(const struct user *user, const struct command *command)
 		  user, command->database, command->key, command->value, uses)
 	    : user_may_use(user, command->database, command->key, uses);
 	return may ? ACCESS_GRANTED : ACCESS_NO_KEY;
+}
+
+enum access
+rights_restrict_module_write(const struct user *user, struct command *command)
+{
+	if (!may_write_module(user, command))
+		return ACCESS_NO_COMMAND;
+	if (!user_may_select(user, command->database))
+		return ACCESS_NO_DATABASE;
+	if (!may_discard(user))
+		command->delta = EXTENSION_PUT_SAME_TYPE;
+	return user_may_use(user, command->database, command->key, KEY_WRITE)
+	    ? ACCESS_GRANTED
+	    : ACCESS_NO_KEY;
 }
 
 /*

@@ -86,4 +86,11 @@ enum access rights_trace(const struct user *user);
 /* Checks the permission to see the node's statistics, as INFO does. */
 enum access rights_info(const struct user *user);
 
+/*
+ * As rights_write(), for an EXTENSION that needs the right to its module's own
+ * write command. Without DEL or SET, it may then replace only the same type.
+ */
+enum access
+rights_restrict_module_write(const struct user *user, struct command *command);
+
 #endif

@@ -26,6 +26,7 @@ $(call library,frontend/core,\
     session/session_requests.c session/session_results.c \
     session/session_stop.c session/session_turns.c session/trace.c \
     session/drain_credit.c session/job_print.c session/pop_ledger.c \
+    session/staged_commit.c session/staged_key.c session/staging.c \
     session/session_shortage.c session/write_pacing.c session/write_quota.c \
     store/buckets.c store/cold_reads.c store/entity_tags.c \
     store/element_edit.c store/list_ref.c \

@@ -98,8 +98,16 @@ http_access_log_in(struct identity *identity, struct buffer *credentials,
 }
 
 static enum access
+check_write(const struct user *user, struct command *command)
+{
+	return command->op == COMMAND_EXTENSION
+	    ? rights_restrict_module_write(user, command)
+	    : rights_write(user, command);
+}
+
+static enum access
 judge_batch(
-    const struct http_call *call, const struct user *user, struct slice *object)
+    struct http_call *call, const struct user *user, struct slice *object)
 {
 	const struct http_batch *batch = &call->batch;
 	enum access access = ACCESS_GRANTED;
@@ -110,17 +118,17 @@ judge_batch(
 			access = rights_read(
 			    user, call->target.database, batch->keys[i]);
 		} else {
-			const struct command *command = &batch->commands[i];
+			struct command *command = &batch->commands[i];
 
 			*object = command->key;
-			access = rights_write(user, command);
+			access = check_write(user, command);
 		}
 	}
 	return access;
 }
 
 static enum access
-judge(const struct http_call *call, const struct request *request,
+judge(struct http_call *call, const struct request *request,
     const struct user *user, struct slice *object)
 {
 	const struct http_target *target = &call->target;
@@ -131,7 +139,7 @@ judge(const struct http_call *call, const struct request *request,
 	switch (target->resource) {
 	case HTTP_RESOURCE_KEY:
 		if (request->class != REQUEST_READ)
-			return rights_write(user, &call->put.command);
+			return check_write(user, &call->put.command);
 		return target->field.data != NULL
 		    ? rights_read_by(
 			  user, "hget", target->database, target->key)

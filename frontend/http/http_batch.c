@@ -147,6 +147,27 @@ deadline_take(
 		"deadline_ms must be null or a Unix time in milliseconds");
 }
 
+/* `command` is one of the batch. */
+static bool
+value_take(struct http_batch *batch, const json_t *object,
+    struct command *command, struct http_problem *problem)
+{
+	size_t index = (size_t)(command - batch->commands);
+	const struct body_item item =
+	    http_write_body_item(&batch->body, index, object);
+	size_t size = batch->count * sizeof(*batch->parts);
+	struct slice parts = SLICE_EMPTY;
+
+	if (!http_value_take(&item, &batch->arena, command, &parts, problem))
+		return false;
+	if (parts.size == 0)
+		return true;
+	if (batch->parts == NULL)
+		batch->parts = memset(arena_new(&batch->arena, size), 0, size);
+	batch->parts[index] = parts;
+	return true;
+}
+
 /* What an operation has beside its key and conditions. */
 static bool
 operands_take(struct http_batch *batch, const json_t *item,
@@ -178,14 +199,10 @@ operands_take(struct http_batch *batch, const json_t *item,
 	if (command->op == COMMAND_CHECK && command->flags == 0)
 		return http_problem_set_field(problem, 400, "if_match",
 		    "a check requires if_match or if_none_match");
-	if (command->op != COMMAND_PUT)
-		return true;
-	if (!http_value_take(item, &batch->arena, command, problem))
-		return false;
 	return command->op != COMMAND_PUT ||
-	    command->value.size <= limits->value_bytes_max ||
-	    http_problem_set_limit(
-		problem, 413, "value", "the value", limits->value_bytes_max);
+	    (value_take(batch, item, command, problem) &&
+		http_value_check_size(
+		    command, limits->value_bytes_max, problem));
 }
 
 /* A field, if there is one, that is put or deleted in place of the key. */
@@ -264,6 +281,8 @@ list_take(struct http_batch *batch, const char *name, const json_t *list,
 			batch, item, limits, &batch->commands[i], problem))
 			return problem_locate(problem, name, i);
 		bytes += command_size(&batch->commands[i]);
+		if (batch->parts != NULL)
+			bytes += batch->parts[i].size;
 	}
 	return bytes <= limits->batch_bytes_max ||
 	    http_problem_set_limit(problem, 413, name, "the list of writes",
@@ -281,13 +300,13 @@ http_batch_parse(struct slice body, unsigned database,
 	const char *name;
 
 	*out = (struct http_batch){.database = database};
-	out->document = http_json_load(
-	    body, HTTP_BATCH_ITEMS_MAX * JSON_VALUES_PER_ITEM, problem);
-	if (out->document == NULL ||
-	    !http_json_check_names(out->document, names, problem))
+	if (!http_write_body_load(body, true,
+		HTTP_BATCH_ITEMS_MAX * JSON_VALUES_PER_ITEM, &out->body,
+		problem) ||
+	    !http_json_check_names(out->body.root, names, problem))
 		return false;
-	get = json_object_get(out->document, "get");
-	list = json_object_get(out->document, "write");
+	get = json_object_get(out->body.root, "get");
+	list = json_object_get(out->body.root, "write");
 	if ((get == NULL) == (list == NULL))
 		return http_problem_set_field(problem, 400, "body",
 		    "the body must have an array \"get\" or an array "
@@ -316,7 +335,7 @@ http_batch_parse(struct slice body, unsigned database,
 void
 http_batch_deinit(struct http_batch *batch)
 {
-	json_decref(batch->document);
+	http_write_body_deinit(&batch->body);
 	arena_deinit(&batch->arena);
 	*batch = (struct http_batch){0};
 }
@@ -332,6 +351,33 @@ http_batch_op(const struct command *command)
 }
 
 void
+http_batch_write_result(struct buffer *out, enum command_op op,
+    uint64_t sequence, const struct reply_command *result)
+{
+	switch (op) {
+	case COMMAND_PUT:
+	case COMMAND_EXTENSION:
+		buffer_printf(out, "{\"etag\":\"%" PRIu64 "\"}", sequence);
+		break;
+	case COMMAND_INCREMENT:
+		buffer_printf(out,
+		    "{\"etag\":\"%" PRIu64 "\",\"number\":%" PRId64 "}",
+		    sequence, result->integer);
+		break;
+	case COMMAND_DELETE:
+		buffer_printf(out, "{\"deleted\":%s}",
+		    result->affected ? "true" : "false");
+		break;
+	case COMMAND_CHECK:
+		buffer_printf(out, "{}");
+		break;
+	default:
+		buffer_printf(out, "{\"changed\":%s}",
+		    result->affected ? "true" : "false");
+	}
+}
+
+void
 http_batch_write_results(struct buffer *out, const uint8_t *done,
     const struct reply_group *group, struct reply_cursor *commands)
 {
@@ -342,27 +388,8 @@ http_batch_write_results(struct buffer *out, const uint8_t *done,
 		CHECK(reply_cursor_next_command(commands, &result));
 		if (i > 0)
 			buffer_append_byte(out, ',');
-		switch ((enum command_op)done[i]) {
-		case COMMAND_PUT:
-			buffer_printf(out, "{\"etag\":\"%" PRIu64 "\"}",
-			    group->sequence + i);
-			break;
-		case COMMAND_INCREMENT:
-			buffer_printf(out,
-			    "{\"etag\":\"%" PRIu64 "\",\"number\":%" PRId64 "}",
-			    group->sequence + i, result.integer);
-			break;
-		case COMMAND_DELETE:
-			buffer_printf(out, "{\"deleted\":%s}",
-			    result.affected ? "true" : "false");
-			break;
-		case COMMAND_CHECK:
-			buffer_printf(out, "{}");
-			break;
-		default:
-			buffer_printf(out, "{\"changed\":%s}",
-			    result.affected ? "true" : "false");
-		}
+		http_batch_write_result(
+		    out, done[i], group->sequence + i, &result);
 	}
 	buffer_printf(out, "]}\n");
 }

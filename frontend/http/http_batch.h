@@ -8,14 +8,11 @@
  * be items of both: written, they are put as they were, with the time that was
  * left, or until the same moment.
  *
- * Ownership  A parsed batch owns its document and what was decoded; it borrows
- *            nothing from the body.
+ * Ownership  A parsed batch owns its keys and commands.
  * Limits     HTTP_BATCH_ITEMS_MAX in a list; those of struct http_limits.
  */
 #ifndef FRONTEND_HTTP_HTTP_BATCH_H
 #define FRONTEND_HTTP_HTTP_BATCH_H
-
-#include <jansson.h>
 
 #include "common/base/arena.h"
 #include "common/base/buffer.h"
@@ -24,15 +21,18 @@
 #include "common/command/reply.h"
 #include "frontend/http/http_problem.h"
 #include "frontend/http/http_request.h"
+#include "frontend/http/http_write_body.h"
 
 #define HTTP_BATCH_ITEMS_MAX 10000u
 
 struct http_batch {
 	struct slice *keys; /* of a list of reads, else NULL */
 	struct command *commands; /* of a list of writes, else NULL */
+	/* Of each write, as in http_value_take(). NULL: none has any. */
+	struct slice *parts;
 	size_t count; /* at least 1 */
 	unsigned database; /* of all of them */
-	json_t *document;
+	struct http_write_body body;
 	struct arena arena;
 };
 
@@ -46,6 +46,10 @@ void http_batch_deinit(struct http_batch *batch);
 
 /* The operation that the command was in the list, also if on a field. */
 enum command_op http_batch_op(const struct command *command);
+
+/* Appends the result of one item, whose last command has this sequence. */
+void http_batch_write_result(struct buffer *out, enum command_op op,
+    uint64_t sequence, const struct reply_command *result);
 
 /*
  * Appends the results of commands that were applied, as the document

@@ -14,6 +14,7 @@
 #include "frontend/http/http_list.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_redirect.h"
+#include "frontend/http/http_staged.h"
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_trace.h"
 #include "frontend/http/http_watch.h"
@@ -81,6 +82,7 @@ http_call_deinit(struct http_call *call)
 	http_browse_close(call->browse);
 	http_edit_close(call->edit);
 	http_list_close(call->list);
+	http_staged_close(call->staged);
 	http_sweep_close(call->sweep);
 	http_watch_close(call->watch);
 	http_trace_close(call->trace);
@@ -239,18 +241,42 @@ refuse_large(struct http_call *call, struct request *request,
 	return http_call_refuse(call, request);
 }
 
-/* Puts the commands into the batch as one group. */
-static enum answer
-queue(struct http_call *call, struct request *request,
-    const struct command *commands, size_t count)
+static inline struct http_pending
+make_pending(const struct http_call *call)
 {
-	struct http_pending pending = {.is_old = call->reply.is_old,
+	return (struct http_pending){.is_old = call->reply.is_old,
 	    .closes = call->reply.closes,
 	    .is_raw = call->reply.is_raw,
 	    .is_doubtful = call->reply.is_doubtful,
 	    .is_field = call->target.field.data != NULL,
 	    .is_creation =
 		call->http->fields[HTTP_FIELD_IF_NONE_MATCH].data != NULL};
+}
+
+static __attribute__((noinline)) enum answer
+run_staged(struct http_call *call, struct request *request,
+    const struct http_staged_items *items)
+{
+	const struct http_pending pending = make_pending(call);
+
+	call->staged =
+	    http_staged_start(items, call->session, &call->tools->tags);
+	if (call->staged == NULL)
+		return refuse_large(
+		    call, request, items->commands, items->count);
+	memcpy(request->write.note, &pending, sizeof(pending));
+	/* The client's next write must not be applied before this one. */
+	request->is_pause = !request->is_last;
+	request->is_last = true;
+	return ANSWER_SUBMITTED;
+}
+
+/* Puts the commands into the batch as one group. */
+static enum answer
+queue(struct http_call *call, struct request *request,
+    const struct command *commands, size_t count)
+{
+	struct http_pending pending = make_pending(call);
 	size_t done = 0;
 
 	for (; done < count; done++) {
@@ -284,11 +310,27 @@ run_write(struct http_call *call, struct request *request)
 
 	call->reply.is_raw = http_request_is_raw(call->http);
 	call->reply.is_doubtful = call->put.is_doubtful;
-	answer = queue(call, request, &call->put.command, 1);
+	answer = UNLIKELY(call->put.parts.size > 0)
+	    ? run_staged(call, request,
+		  &(struct http_staged_items){
+		      &call->put.command, &call->put.parts, 1})
+	    : queue(call, request, &call->put.command, 1);
 	/* It runs again where the batch had no room for it. */
 	if (answer != ANSWER_FULL)
 		arena_deinit(&call->tools->arena);
 	return answer;
+}
+
+static enum answer
+run_writes(struct http_call *call, struct request *request)
+{
+	const struct http_batch *batch = &call->batch;
+
+	if (batch->parts == NULL)
+		return queue(call, request, batch->commands, batch->count);
+	return run_staged(call, request,
+	    &(struct http_staged_items){
+		batch->commands, batch->parts, batch->count});
 }
 
 /* Finds the whole value that is to be shown, if the reply has room for it. */
@@ -531,7 +573,6 @@ http_call_run(
 	default:
 		return request->class == REQUEST_READ
 		    ? run_reads(call, request)
-		    : queue(call, request, call->batch.commands,
-			  call->batch.count);
+		    : run_writes(call, request);
 	}
 }

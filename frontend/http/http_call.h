@@ -30,6 +30,7 @@ struct bridged_call;
 struct http_browse;
 struct http_edit;
 struct http_list;
+struct http_staged;
 struct http_sweep;
 struct http_trace;
 struct http_watch;
@@ -67,6 +68,8 @@ struct http_call {
 	struct http_browse *browse; /* of a route with pages, or NULL */
 	struct http_edit *edit; /* of POST /-/edit, or NULL */
 	struct bridged_call *bridged; /* of http_bridged.h, or NULL */
+	struct http_staged
+	    *staged; /* a write that awaits its result, or NULL */
 	struct http_sweep *sweep; /* the deletion of a prefix, or NULL */
 	struct http_watch *watch; /* who follows changes, or NULL */
 	struct http_trace *trace; /* of GET /-/trace, or NULL */

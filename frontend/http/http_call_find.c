@@ -103,6 +103,7 @@ find_write(struct http_call *call)
 
 	/* Frees the memory of an earlier write that never ran. */
 	arena_deinit(&tools->arena);
+	call->put.parts.size = 0;
 	*command = (struct command){.op = COMMAND_DELETE,
 	    .database = call->target.database,
 	    .key = call->target.key};

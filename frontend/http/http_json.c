@@ -10,9 +10,9 @@
 /* Names of members that a message lists. */
 #define NAMES_BYTES_MAX 240
 
-/* About how many values and names there are: each follows one of these. */
-static size_t
-values_count(struct slice text)
+/* Each value or name follows a comma, a colon or a bracket. */
+size_t
+http_json_count_values(struct slice text)
 {
 	size_t count = 0;
 	bool is_inside = false;
@@ -78,7 +78,7 @@ http_json_load(
 		    "the request body is empty; expected a JSON object");
 		return NULL;
 	}
-	if (values_count(text) > values_max) {
+	if (http_json_count_values(text) > values_max) {
 		http_problem_set_field(problem, 413, "body",
 		    "the body has more than %zu JSON values", values_max);
 		problem->limit = values_max;
@@ -120,11 +120,6 @@ http_json_check_names(const json_t *object, const char *const *names,
 				break;
 		if (*each != NULL)
 			continue;
-		if (strcmp(name, "json") == 0)
-			return http_problem_set_field(problem, 400, "body",
-			    "HTTP cannot write a JSON document; use JSON.SET "
-			    "or "
-			    "kvctl import");
 		for (each = names; *each != NULL && size < sizeof(known);
 		     each++)
 			size +=
@@ -178,8 +173,11 @@ http_json_bytes(const json_t *object, const char *name, const char *name_b64,
 	if (!json_is_string(text))
 		return http_problem_set_field(problem, 400, name,
 		    "%s must be a string: put it in quotes, even if it is a "
-		    "number",
-		    name);
+		    "number%s",
+		    name,
+		    strcmp(name, "value") == 0
+			? "; to store a JSON document, send it as \"json\""
+			: "");
 	*out = http_json_text(text);
 	return true;
 }

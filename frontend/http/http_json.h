@@ -16,6 +16,9 @@
 /* Without the byte-order mark that some editors put in front. */
 struct slice http_json_unmarked(struct slice text);
 
+/* Returns about how many values and names the text has. */
+size_t http_json_count_values(struct slice text);
+
 /*
  * Reads a document that is an object, to be freed with json_decref(). NULL,
  * and the problem is set, if `text` is none, or has more than `values_max`

@@ -15,7 +15,10 @@ static void
 rejected_group_problem(struct http_problem *problem,
     const struct http_pending *pending, const struct reply_group *group)
 {
-	/* A type-dependent command is an increment or a field operation. */
+	/* Only increments, fields and documents can depend on the type. */
+	bool is_document = pending->ops != NULL
+	    ? pending->ops[group->failed] == COMMAND_EXTENSION
+	    : !pending->is_field;
 	bool is_sum = pending->ops != NULL &&
 	    pending->ops[group->failed] == COMMAND_INCREMENT;
 	char which[48] = "";
@@ -37,6 +40,14 @@ rejected_group_problem(struct http_problem *problem,
 		    "the sum%s would overflow a 64-bit integer", which);
 		break;
 	case GROUP_WRONG_TYPE:
+		if (is_document) {
+			http_problem_set(problem, 403,
+			    "the value%s is a %s, and replacing it with a "
+			    "document needs the permission for DEL or SET",
+			    which,
+			    value_type_name((enum value_type)group->reason));
+			break;
+		}
 		http_problem_set(problem, 409, "the value%s is a %s, and %s",
 		    which, value_type_name((enum value_type)group->reason),
 		    is_sum ? "not a string" : "only a hash has fields");

@@ -24,6 +24,7 @@
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_redirect.h"
 #include "frontend/http/http_route.h"
+#include "frontend/http/http_staged.h"
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_trace.h"
 #include "frontend/http/http_watch.h"
@@ -382,6 +383,19 @@ http_fail(
 	(void)http_call_fail(&http->call, request, err);
 }
 
+static __attribute__((noinline)) void
+reply_staged(struct http_call *call, const struct pending_write *write,
+    const struct write_result *result, const struct http_reply *reply)
+{
+	struct http_pending pending;
+
+	memcpy(&pending, write->note, sizeof(pending));
+	http_staged_reply(call->staged, pending, write->operation, result,
+	    &call->tools->aside, reply);
+	http_staged_close(call->staged);
+	call->staged = NULL;
+}
+
 static void
 http_reply(struct session *session, const struct pending_write *write,
     const struct write_result *result, struct buffer *out)
@@ -406,6 +420,8 @@ http_reply(struct session *session, const struct pending_write *write,
 	else if (UNLIKELY(write->is_submitted) &&
 	    http_call_is_bridged(&http->call))
 		http_bridged_routes->reply(http->call.bridged, result, &reply);
+	else if (UNLIKELY(write->is_submitted) && http->call.staged != NULL)
+		reply_staged(&http->call, write, result, &reply);
 	else if (UNLIKELY(pending.is_edit))
 		http_edit_reply(http->call.edit, &pending, result,
 		    &shared->tools.aside, &reply);
@@ -449,6 +465,7 @@ http_describe(struct session *session, const struct request *request,
 	    http->call.problem.redirect != NULL)
 		return false;
 	if (request->class == REQUEST_WRITE && !request->is_error &&
+	    http->call.staged == NULL &&
 	    http->call.target.resource != HTTP_RESOURCE_KEYS &&
 	    http->call.target.resource != HTTP_RESOURCE_EDIT) {
 		trace_words_add_written(words, request);

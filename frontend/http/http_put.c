@@ -9,7 +9,7 @@
 #include "frontend/http/http_ttl.h"
 #include "frontend/http/http_value.h"
 
-/* Values and names that the body may have: hardly a list has room for more. */
+/* The most values and names that jansson parses at once. */
 #define JSON_VALUES_MAX (128u << 10)
 
 /* Passes `byte`, with blanks on both sides. */
@@ -91,24 +91,24 @@ is_document(struct slice body)
 }
 
 static bool
-parse_unusual(struct slice body, struct arena *arena, struct command *out,
+parse_unusual(struct slice text, struct arena *arena, struct http_put *out,
     uint64_t *ttl_ms, struct http_problem *problem)
 {
 	static const char *const names[] = {HTTP_VALUE_NAMES, "ttl", NULL};
-	json_t *root = http_json_load(body, JSON_VALUES_MAX, problem);
+	struct command *command = &out->command;
+	struct http_write_body body;
+	struct body_item item;
 	bool ok;
 
-	if (root == NULL && problem->status == 413)
-		http_problem_add(problem,
-		    ": write a hash or set this large in several requests");
-	if (root == NULL)
+	if (!http_write_body_load(text, false, JSON_VALUES_MAX, &body, problem))
 		return false;
-	ok = http_json_check_names(root, names, problem) &&
-	    http_value_take(root, arena, out, problem) &&
-	    http_json_ttl(root, ttl_ms, problem);
-	if (ok && json_object_get(root, "value") != NULL)
-		out->value = arena_dup(arena, out->value);
-	json_decref(root);
+	item = http_write_body_item(&body, 0, body.root);
+	ok = http_json_check_names(body.root, names, problem) &&
+	    http_value_take(&item, arena, command, &out->parts, problem) &&
+	    http_json_ttl(body.root, ttl_ms, problem);
+	if (ok && json_object_get(body.root, "value") != NULL)
+		command->value = arena_dup(arena, command->value);
+	http_write_body_deinit(&body);
 	return ok;
 }
 
@@ -127,14 +127,14 @@ parameter_take(void *context, const struct http_parameter *parameter,
 }
 
 static bool
-parse_json(struct slice body, struct arena *arena, struct command *out,
+parse_json(struct slice body, struct arena *arena, struct http_put *out,
     uint64_t *ttl_ms, struct http_problem *problem)
 {
 	uint64_t query_ttl_ms = *ttl_ms;
 	struct slice ttl;
 
 	*ttl_ms = 0;
-	if (parse_usual(body, &out->value, &ttl)) {
+	if (parse_usual(body, &out->command.value, &ttl)) {
 		if (ttl.data != NULL && !http_ttl_parse(ttl, ttl_ms, problem))
 			return false;
 	} else if (!parse_unusual(body, arena, out, ttl_ms, problem)) {
@@ -169,16 +169,12 @@ http_put_parse(const struct http_request *request, struct slice query,
 	if (http_request_is_raw(request)) {
 		command->value = request->body;
 		out->is_doubtful = is_document(request->body);
-	} else if (!parse_json(
-		       request->body, arena, command, &ttl_ms, problem)) {
+	} else if (!parse_json(request->body, arena, out, &ttl_ms, problem)) {
 		return false;
 	}
 	if (ttl_ms != 0) {
 		command->flags |= COMMAND_EXPIRY_RELATIVE;
 		command->expiry_ms = (int64_t)ttl_ms;
 	}
-	return command->op != COMMAND_PUT ||
-	    command->value.size <= limits->value_bytes_max ||
-	    http_problem_set_limit(
-		problem, 413, "value", "the value", limits->value_bytes_max);
+	return http_value_check_size(command, limits->value_bytes_max, problem);
 }

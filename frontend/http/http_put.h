@@ -24,6 +24,7 @@
 
 struct http_put {
 	struct command command; /* its key and conditions are the caller's */
+	struct slice parts; /* as in http_value_take(); the caller clears it */
 	bool is_doubtful; /* bare bytes that look like the other form */
 };
 

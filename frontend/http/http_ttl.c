@@ -12,7 +12,7 @@ refuse(struct http_problem *problem)
 {
 	return http_problem_set_field(problem, 400, "ttl",
 	    "ttl must be a number of seconds from 0.001 to %" PRIu64
-	    ", like 3600 or 0.5",
+	    ", like 3600 or 0.5; for no expiry, omit it or send null",
 	    HTTP_TTL_SECONDS_MAX);
 }
 

@@ -1,8 +1,12 @@
 #include "frontend/http/http_value.h"
 
 #include "common/base/buffer.h"
+#include "common/base/check.h"
+#include "common/codec/append.h"
 #include "common/types/elements.h"
-#include "common/types/json/type_json.h"
+#include "common/types/opaque.h"
+#include "common/types/value_module.h"
+#include "frontend/http/http_collection.h"
 #include "frontend/http/http_json.h"
 
 static const char *const names[] = {HTTP_VALUE_NAMES};
@@ -33,54 +37,56 @@ set_list(struct command *command, struct slice list)
 	command->delta = elements_rules(list);
 }
 
-/* False, and the problem is set, if a list is longer than one may be. */
 static bool
-check_list(struct slice list, const char *name, struct http_problem *problem)
+collection_take(const struct body_item *item, const struct json_member *member,
+    struct arena *arena, struct command *command, struct slice *parts,
+    struct http_problem *problem)
 {
-	const struct type_json *json = type_json(elements_list_type(list));
+	struct buffer mutations = {0};
+	struct slice first;
+	bool ok = http_collection_read(item, member, &mutations, problem);
 
-	if (elements_fit(list))
-		return true;
-	http_problem_set_limit(
-	    problem, 413, name, json->noun, ELEMENTS_BYTES_MAX);
-	http_problem_add(problem, "; write it in parts, with ");
-	http_problem_add(problem, json->write_hint);
-	return false;
-}
-
-/* Reads the collection in `member`, and the object's extra members. */
-static bool
-elements_take(const json_t *object, const struct json_member *member,
-    struct arena *arena, struct command *command, struct http_problem *problem)
-{
-	struct buffer list = {0};
-	struct error err;
-	bool ok = elements_json_read(json_object_get(object, member->name),
-		      member->type, member->is_b64, &list, &err) == STATUS_OK;
-
-	for (const struct json_member *extra = member;
-	     ok && extra->name != NULL; extra++) {
-		const json_t *json = json_object_get(object, extra->name);
-
-		if (extra->is_extra && json != NULL)
-			ok = elements_json_read_extra(json, extra->type,
-				 member->is_b64, &list, &err) == STATUS_OK;
+	if (ok) {
+		*parts = arena_dup(arena, buffer_slice(&mutations));
+		CHECK(sized_take(parts, &first));
+		set_list(command, first);
 	}
-	if (!ok)
-		http_problem_set_field(
-		    problem, 400, member->name, "%s", err.text);
-	else
-		ok = check_list(buffer_slice(&list), member->name, problem);
-	if (ok)
-		set_list(command, arena_dup(arena, buffer_slice(&list)));
-	buffer_deinit(&list);
+	buffer_deinit(&mutations);
 	return ok;
 }
 
-bool
-http_value_take(const json_t *object, struct arena *arena,
-    struct command *command, struct http_problem *problem)
+static bool
+document_take(struct slice text, struct arena *arena, struct command *command,
+    struct http_problem *problem)
 {
+	struct buffer value = {0};
+	struct error err;
+	enum status status;
+
+	if (text.size == 0)
+		return http_problem_set_field(problem, 400, HTTP_DOCUMENT_NAME,
+		    "write the name \"" HTTP_DOCUMENT_NAME
+		    "\" without escapes");
+	opaque_begin(&value, (enum value_type)VALUE_JSON);
+	status = value_module((enum value_type)VALUE_JSON)
+		     ->read_json(text, &value, &err);
+	if (status == STATUS_OK) {
+		command->op = COMMAND_EXTENSION;
+		command->delta = EXTENSION_PUT_ANY_TYPE;
+		command->value = arena_dup(arena, buffer_slice(&value));
+	}
+	buffer_deinit(&value);
+	return status == STATUS_OK ||
+	    http_problem_set_field(problem,
+		status == STATUS_LIMITED ? 413 : 400, HTTP_DOCUMENT_NAME,
+		"the document is refused: %s", err.text);
+}
+
+bool
+http_value_take(const struct body_item *item, struct arena *arena,
+    struct command *command, struct slice *parts, struct http_problem *problem)
+{
+	const json_t *object = item->object;
 	const struct json_member *collection = NULL;
 	const char *found = NULL;
 
@@ -100,8 +106,11 @@ http_value_take(const json_t *object, struct arena *arena,
 		collection = member;
 	}
 	if (collection != NULL)
-		return elements_take(
-		    object, collection, arena, command, problem);
+		return collection_take(
+		    item, collection, arena, command, parts, problem);
+	if (json_object_get(object, HTTP_DOCUMENT_NAME) != NULL)
+		return document_take(body_item_text(item, HTTP_DOCUMENT_NAME),
+		    arena, command, problem);
 	command->op = COMMAND_PUT;
 	return http_json_bytes(
 	    object, names[0], names[1], arena, &command->value, problem);
@@ -114,7 +123,7 @@ http_field_take(struct slice field, struct arena *arena,
 	enum elements_op op = ELEMENTS_REMOVE;
 	struct buffer list = {0};
 
-	if (command->op == COMMAND_ELEMENTS)
+	if (command->op == COMMAND_ELEMENTS || command->op == COMMAND_EXTENSION)
 		return http_problem_set_field(problem, 400, "field",
 		    "a field's value must be a string: send it as \"value\"");
 	if (command->op == COMMAND_PUT &&

@@ -4,9 +4,7 @@
  *     "value":"text"           a string; "value_b64" if it is not UTF-8
  *     "hash":{"field":"text"}  a hash, a set: as reads show them (value_json.h)
  *     "set":["member"]         a list, a sorted set: likewise
- *
- * Limits  Elements must fit in one mutation (elements_fit()). The caller limits
- *         strings.
+ *     "json":{"a":[1.50]}      a JSON document
  */
 #ifndef FRONTEND_HTTP_HTTP_VALUE_H
 #define FRONTEND_HTTP_HTTP_VALUE_H
@@ -20,9 +18,13 @@
 #include "common/command/command.h"
 #include "common/types/json/elements_json.h"
 #include "frontend/http/http_problem.h"
+#include "frontend/http/http_write_body.h"
+
+#define HTTP_DOCUMENT_NAME "json"
 
 /* The names of these members, to be listed among others. */
-#define HTTP_VALUE_NAMES "value", "value_b64" ELEMENTS_JSON_NAMES
+#define HTTP_VALUE_NAMES \
+	"value", "value_b64", HTTP_DOCUMENT_NAME ELEMENTS_JSON_NAMES
 #define HTTP_VALUE_NAME_COUNT \
 	(sizeof((const char *[]){HTTP_VALUE_NAMES}) / sizeof(const char *))
 
@@ -33,12 +35,25 @@ bool http_value_is_name(struct slice name);
 bool http_value_is_in(const json_t *object);
 
 /*
- * Has the command store the value that the object has: a PUT, or the ELEMENTS
- * that replace one. It borrows from the object and from `arena`. False, and the
- * problem is set, if there is none, or more than one, or it is wrong.
+ * Makes the command store the item's value: a PUT, the EXTENSION of a document,
+ * or the ELEMENTS that replace a value. A large collection also sets *parts to
+ * its further mutations, for sized_take(). Both borrow from the item's object
+ * and from `arena`. False, and the problem is set, unless there is exactly one
+ * valid value.
  */
-bool http_value_take(const json_t *object, struct arena *arena,
-    struct command *command, struct http_problem *problem);
+bool http_value_take(const struct body_item *item, struct arena *arena,
+    struct command *command, struct slice *parts, struct http_problem *problem);
+
+/* Refuses a string or a document of over `bytes_max`. */
+static inline bool
+http_value_check_size(const struct command *command, size_t bytes_max,
+    struct http_problem *problem)
+{
+	return command->value.size <= bytes_max ||
+	    command->op == COMMAND_ELEMENTS ||
+	    http_problem_set_limit(
+		problem, 413, "value", "the value", bytes_max);
+}
 
 /*
  * Turns a PUT of a string, or a DELETE, into an operation on a field of the

@@ -37,8 +37,7 @@ $(call library,frontend/kvctl,\
     formats/aof_files.c formats/import_commands.c formats/import_contents.c \
     formats/import_csv.c formats/import_item.c \
     formats/import_json.c formats/import_rdb.c formats/import_reader.c \
-    formats/import_rows.c formats/json_parts.c formats/json_stream_state.c \
-    formats/json_token.c formats/long_line.c \
+    formats/import_rows.c formats/long_line.c \
     import/import_aof.c import/import_redis.c \
     import/import_scan.c import/import_verb.c \
     import/import_finish.c db/unfinished_import.c \

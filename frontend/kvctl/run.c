@@ -149,6 +149,9 @@ check_options(const struct kvctl *kvctl)
 		return kvctl_misuse(kvctl,
 		    "get takes exact keys: use kvctl scan PREFIX to list the "
 		    "keys with a prefix");
+	if (foreign == OPTION_JSON)
+		return kvctl_misuse(kvctl,
+		    "this verb has no option --json; did you mean --output?");
 	if (foreign != OPTION_COUNT)
 		return kvctl_misuse(
 		    kvctl, "this verb has no option %s", option_name(foreign));

@@ -56,7 +56,7 @@ $(call library,frontend/redis,\
     script_client/script_submit.c script_client/script_turns.c \
     script_client/worker_loads.c \
     script_client/script_stats.c script_client/script_system_writes.c \
-    script_client/staging.c script_client/value_builder.c \
+    script_client/value_builder.c \
     resp_read_ahead.c \
     commands/document_route.c json/json_call.c json/json_edits.c \
     json/json_get.c json/json_reads.c json/json_set.c json/json_write.c \

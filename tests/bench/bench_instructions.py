@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Counts the instructions of one GET, HGET and SET, of a GET in a database that
-evicts, and of a GET and a SET on a shard with half of the slots. Needs
-valgrind.
+evicts, of a GET and a SET on a shard with half of the slots, and of a GET and a
+PUT over HTTP. Needs valgrind.
 
 Each figure is the difference between two runs with different numbers of
 requests, so it excludes the start. It includes all threads of the frontend, and
@@ -23,9 +23,10 @@ from typing import NamedTuple
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
+from support.clients import http_wire
 from support.clients.resp_client import RespClient, RespError, encode
 from support.nodes.deployment import SLOTS, Deployment, key_slot
-from support.nodes.node import PROGRAMS, Node
+from support.nodes.node import PATIENCE, PROGRAMS, Node
 
 KEYS = 1000
 DEPTH = 16
@@ -46,6 +47,7 @@ class Row(NamedTuple):
     flags: tuple[str, ...] = ()
     is_sharded: bool = False
     has_index: bool = False
+    is_http: bool = False
 
 
 ROWS = {
@@ -57,24 +59,42 @@ ROWS = {
     "SET": Row(SET, SET, ("frontend", "storaged")),
     "GET, sharded": Row(SET, ("GET", KEY), is_sharded=True),
     "SET, sharded": Row(SET, SET, ("frontend", "storaged"), is_sharded=True),
+    "HTTP GET": Row(SET, ("GET", KEY), is_http=True),
+    "HTTP PUT": Row(SET, ("PUT", KEY, '{"value":"%s"}' % ("v" * 100)),
+                    is_http=True),
 }
+
+
+def choose_keys() -> list[str]:
+    """All rows use keys of the first of two shards."""
+    names = ("key:%012d" % number for number in itertools.count())
+    keys = (name for name in names if key_slot(name) < SLOTS // 2)
+    return random.Random(1).sample(list(itertools.islice(keys, KEYS)), KEYS)
 
 
 def run_load(address: tuple[str, int], command: tuple[str, ...],
              count: int) -> None:
-    """All rows use keys of the first of two shards."""
-    names = ("key:%012d" % number for number in itertools.count())
-    keys = (name for name in names if key_slot(name) < SLOTS // 2)
     requests = itertools.cycle([
         encode([key if word == KEY else word for word in command])
-        for key in random.Random(1).sample(
-            list(itertools.islice(keys, KEYS)), KEYS)])
+        for key in choose_keys()])
     with contextlib.closing(RespClient(address)) as client:
         for _ in range(count // DEPTH):
             client.socket.sendall(b"".join(itertools.islice(requests, DEPTH)))
             for _ in range(DEPTH):
                 if isinstance(reply := client.receive(), RespError):
                     raise reply
+
+
+def run_http_load(address: tuple[str, int], command: tuple[str, ...],
+                  count: int) -> None:
+    requests = itertools.cycle([
+        http_wire.encode(command[0], "/" + key, *command[2:])
+        for key in choose_keys()])
+    with http_wire.HttpWire(address, PATIENCE) as wire:
+        for _ in range(count // DEPTH):
+            wire.socket.sendall(b"".join(itertools.islice(requests, DEPTH)))
+            for _ in range(DEPTH):
+                assert wire.read().status < 300
 
 
 def create_index(address: tuple[str, int]) -> None:
@@ -95,7 +115,8 @@ def count_instructions(programs: str, row: Row, requests: int) -> int:
     try:
         deployment = Deployment(case, 2) if row.is_sharded else None
         node = (deployment.shard(1).nodes[0] if deployment
-                else Node(case, "tcp: {workers: 1}", row.flags))
+                else Node(case, "tcp: {workers: 1}\nhttp: {workers: 1}",
+                          row.flags))
         node.programs = shutil.copytree(programs, node.folder + "/bin")
         for name in row.programs:
             with open(os.path.join(node.programs, name), "w") as file:
@@ -107,11 +128,15 @@ def count_instructions(programs: str, row: Row, requests: int) -> int:
             deployment.shard(2).kill()
         else:
             address = node.start().address("tcp")
-        pids = [node.worker(WORKERS[name])["pid"] for name in row.programs]
+        pids = [node.worker("http-0" if row.is_http else WORKERS[name])["pid"]
+                for name in row.programs]
         if row.has_index:
             create_index(address)
         run_load(address, row.fill, 12 * KEYS)
-        run_load(address, row.command, requests)
+        if row.is_http:
+            run_http_load(node.address("http"), row.command, requests)
+        else:
+            run_load(address, row.command, requests)
         node.end()
         return sum(read_total(node, pid) for pid in pids)
     finally:

@@ -7,6 +7,9 @@
  */
 #include "common/base/arena.h"
 #include "common/command/command.h"
+#include "common/codec/append.h"
+#include "common/types/elements.h"
+#include "frontend/http/http_value.h"
 #include "frontend/http/http_batch.h"
 #include "frontend/http/http_conditions.h"
 #include "frontend/http/http_edit_body.h"
@@ -33,6 +36,43 @@ check_command(const struct command *command)
 }
 
 static void
+check_parts(struct slice parts)
+{
+	struct slice part;
+
+	while (sized_take(&parts, &part))
+		CHECK(elements_check(part) && elements_fit(part));
+	CHECK(parts.size == 0);
+}
+
+/* A low limit of values makes it cut the collections out of a short body. */
+static void
+parse_cut(struct slice text, bool is_batch)
+{
+	struct http_problem problem = {0};
+	struct http_write_body body;
+	struct command command = {.key = slice_of("k", 1)};
+	struct slice parts = SLICE_EMPTY;
+	struct arena arena = {0};
+	struct body_item item;
+
+	if (!http_write_body_load(
+		text, is_batch, is_batch ? 12 : 5, &body, &problem))
+		return;
+	item = http_write_body_item(&body, 0,
+	    is_batch ? json_array_get(json_object_get(body.root, "write"), 0)
+		     : body.root);
+	if (http_value_take(&item, &arena, &command, &parts, &problem)) {
+		check_command(&command);
+		check_parts(parts);
+		CHECK(command.op != COMMAND_ELEMENTS ||
+		    elements_check(command.value));
+	}
+	arena_deinit(&arena);
+	http_write_body_deinit(&body);
+}
+
+static void
 parse_batch(struct slice body)
 {
 	struct http_problem problem = {0};
@@ -53,6 +93,8 @@ parse_batch(struct slice body)
 		if (batch.commands == NULL)
 			continue;
 		check_command(&batch.commands[i]);
+		if (batch.parts != NULL)
+			check_parts(batch.parts[i]);
 	}
 	http_batch_deinit(&batch);
 }
@@ -174,6 +216,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct slice body = slice_of(data, size);
 
 	parse_batch(body);
+	parse_cut(body, false);
+	parse_cut(body, true);
 	parse_edit(body);
 	compare_puts(body);
 	take_conditions(body);

@@ -57,7 +57,6 @@ static const struct {
     {"force", OPTION_YES},
     {"from", OPTION_START},
     {"host", OPTION_ENDPOINT},
-    {"json", OPTION_OUTPUT},
     {"key", OPTION_TLS_KEY},
     {"keys-only", OPTION_KEYS},
     {"n", OPTION_DB},

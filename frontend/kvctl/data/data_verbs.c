@@ -8,6 +8,8 @@
 
 #include "common/base/buffer.h"
 #include "config/value.h"
+#include "common/types/opaque.h"
+#include "common/types/value_module.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/data/data_verbs.h"
 #include "frontend/kvctl/cli/kvctl.h"
@@ -181,20 +183,39 @@ prepare_put(const struct kvctl *kvctl, struct frame_request *request,
 	return code;
 }
 
+/* Replaces the request's text by a document, which is stored in `memory`. */
+static enum exit_code
+convert_document(struct frame_request *request, struct buffer *memory)
+{
+	struct error err;
+
+	opaque_begin(memory, (enum value_type)VALUE_JSON);
+	if (value_module((enum value_type)VALUE_JSON)
+		->read_json(request->value, memory, &err) != STATUS_OK)
+		return kvctl_say(
+		    EXIT_REFUSED, "the document is refused: %s", err.text);
+	request->flags |= FRAME_OPAQUE;
+	request->value = buffer_slice(memory);
+	return EXIT_DONE;
+}
+
 enum exit_code
 kvctl_put(const struct kvctl *kvctl)
 {
 	struct frame_request request = {
 	    .opcode = FRAME_OPCODE_PUT, .key = kvctl_key(kvctl)};
+	struct buffer document = {0};
 	struct buffer value = {0};
 	struct frame_reply reply;
 	enum exit_code code = prepare_put(kvctl, &request, &value);
 
-	if (code == EXIT_DONE) {
-		if (buffer_size(&value) > 0)
-			request.value = buffer_slice(&value);
+	if (buffer_size(&value) > 0)
+		request.value = buffer_slice(&value);
+	if (code == EXIT_DONE && arguments_has(kvctl->arguments, OPTION_JSON))
+		code = convert_document(&request, &document);
+	if (code == EXIT_DONE)
 		code = node_client_ask(kvctl, &request, &reply);
-	}
+	buffer_deinit(&document);
 	buffer_deinit(&value);
 	if (code == EXIT_DONE && kvctl->is_json)
 		output_json(json_pack(

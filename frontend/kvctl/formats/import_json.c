@@ -6,7 +6,7 @@
 #include "common/types/json/elements_json.h"
 #include "common/types/opaque.h"
 #include "common/types/value_module.h"
-#include "frontend/kvctl/formats/json_token.h"
+#include "common/types/json/json_token.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
 
@@ -429,7 +429,8 @@ read_any_entry(struct import_json *json, size_t size, struct frame_request *out,
 	bool is_too_long = size > IMPORT_ENTRY_BYTES_MAX;
 
 	if (json->whole_bytes_max > 0 && find_large(json, &large)) {
-		if (json_parts_begin(&json->parts, &large, err) != STATUS_OK &&
+		if (json_parts_begin_checked(&json->parts, &large, err) !=
+			STATUS_OK &&
 		    (err->code != STATUS_CONFLICT || is_too_long))
 			return err->code;
 	} else if (is_too_long) {

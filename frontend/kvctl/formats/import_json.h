@@ -12,7 +12,7 @@
 #include <jansson.h>
 
 #include "frontend/kvctl/formats/import_item.h"
-#include "frontend/kvctl/formats/json_parts.h"
+#include "common/types/json/json_parts.h"
 #include "frontend/protocol/frame_request.h"
 
 #define IMPORT_JSON_TOKENS_MAX 2048u

@@ -17,7 +17,7 @@
 #include "frontend/redis/script_client/script_gate.h"
 #include "frontend/redis/script_client/script_stats.h"
 #include "frontend/redis/script_client/script_system_writes.h"
-#include "frontend/redis/script_client/staging.h"
+#include "frontend/core/session/staging.h"
 #include "frontend/redis/server/cursor_writer.h"
 #include "frontend/redis/script_client/value_builder.h"
 #include "frontend/redis/server/resp_state.h"

@@ -17,7 +17,7 @@
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/script_client/script_call.h"
-#include "frontend/redis/script_client/staging.h"
+#include "frontend/core/session/staging.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_submit.h"
 

@@ -146,7 +146,7 @@ expect_size(size_t size, bool is_double, const char *result)
 	    result == NULL);
 	if (result != NULL) {
 		CU_ASSERT_EQUAL(problem.status, 413);
-		CU_ASSERT_EQUAL(problem.limit, ELEMENTS_BYTES_MAX);
+		CU_ASSERT_EQUAL(problem.limit, ELEMENT_BYTES_MAX);
 		CU_ASSERT_PTR_NOT_NULL(strstr(problem.detail, result));
 	}
 	buffer_deinit(&member);
@@ -163,9 +163,9 @@ values_past_their_limit_are_refused(void)
 
 	expect_size(most, false, NULL);
 	expect_size(half, true, NULL);
-	expect_size(half + 1, true, "the set exceeds the limit");
-	expect_size(most + 1, false, "the set exceeds the limit");
-	expect_size(5 * most, false, "the set exceeds the limit");
+	expect_size(half + 1, true, NULL);
+	expect_size(most + 1, false, "an element exceeds the limit");
+	expect_size(5 * most, false, "an element exceeds the limit");
 }
 
 static void

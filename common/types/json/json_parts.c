@@ -1,12 +1,10 @@
-#include "frontend/kvctl/formats/json_parts.h"
+#include "common/types/json/json_parts.h"
 
 #include "common/base/text.h"
 #include "common/types/elements.h"
 #include "common/types/tree_record.h"
-#include "frontend/kvctl/formats/json_stream_state.h"
-#include "frontend/kvctl/formats/json_token.h"
-
-#define PART_BYTES (240u << 10)
+#include "common/types/json/json_stream_state.h"
+#include "common/types/json/json_token.h"
 
 void
 json_parts_deinit(struct json_parts *parts)
@@ -166,8 +164,17 @@ rewind_text(struct json_parts *parts)
 	parts->parts.is_over = true;
 }
 
+void
+json_parts_begin(
+    struct json_parts *parts, const struct json_collection *collection)
+{
+	parts->whole = *collection;
+	rewind_text(parts);
+	parts->has_more = true;
+}
+
 enum status
-json_parts_begin(struct json_parts *parts,
+json_parts_begin_checked(struct json_parts *parts,
     const struct json_collection *collection, struct error *err)
 {
 	parts->whole = *collection;
@@ -180,8 +187,7 @@ json_parts_begin(struct json_parts *parts,
 			return error_wrap(
 			    err, "from byte %zu of the value on", offset);
 	}
-	rewind_text(parts);
-	parts->has_more = true;
+	json_parts_begin(parts, collection);
 	return STATUS_OK;
 }
 
@@ -194,8 +200,8 @@ json_parts_next(struct json_parts *parts, struct slice *out, struct error *err)
 			return err->code;
 		/* Each batch of a stream ends with a trailer. */
 		value_parts_init_chunk(&parts->parts,
-		    elements_named(buffer_slice(&parts->batch)), PART_BYTES,
-		    parts->batch_count == 1, true);
+		    elements_named(buffer_slice(&parts->batch)),
+		    JSON_PART_BYTES, parts->batch_count == 1, true);
 	}
 	buffer_clear(&parts->mutation, SIZE_MAX);
 	(void)value_parts_next(&parts->parts, &parts->mutation);

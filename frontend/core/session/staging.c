@@ -1,4 +1,4 @@
-#include "frontend/redis/script_client/staging.h"
+#include "frontend/core/session/staging.h"
 
 #include <string.h>
 
@@ -12,9 +12,8 @@
 #include "common/types/elements.h"
 #include "common/types/value_parts.h"
 #include "frontend/core/session/session_requests.h"
+#include "frontend/core/session/staged_key.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/redis/bulk/staged_value.h"
-#include "frontend/redis/script_client/script_call.h"
 #include "frontend/write_client/write_submit.h"
 
 /* A smaller value is applied in one step. */
@@ -287,7 +286,9 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 	} else if (!cut(staging)) {
 		staging->on_done(staging->context, NULL);
 	} else if (send_pieces(staging, &err) != STATUS_OK) {
-		failure = script_call_refusal(&err);
+		failure = (struct write_result){.outcome = WRITE_NOT_APPLIED,
+		    .status = err.code,
+		    .reason = err.text};
 		staging->on_done(staging->context, &failure);
 	}
 }

@@ -2,8 +2,8 @@
  * json_token - finds the boundaries of JSON tokens, without decoding or
  * validating them.
  */
-#ifndef FRONTEND_KVCTL_FORMATS_JSON_TOKEN_H
-#define FRONTEND_KVCTL_FORMATS_JSON_TOKEN_H
+#ifndef COMMON_TYPES_JSON_JSON_TOKEN_H
+#define COMMON_TYPES_JSON_JSON_TOKEN_H
 
 #include <stddef.h>
 

@@ -4,8 +4,8 @@
  * Parsed JSON takes about ten times the memory of its text, so the pending
  * entries are parsed in batches. Only their encoded records accumulate.
  */
-#ifndef FRONTEND_KVCTL_FORMATS_JSON_STREAM_STATE_H
-#define FRONTEND_KVCTL_FORMATS_JSON_STREAM_STATE_H
+#ifndef COMMON_TYPES_JSON_JSON_STREAM_STATE_H
+#define COMMON_TYPES_JSON_JSON_STREAM_STATE_H
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"

@@ -8,12 +8,14 @@
  *
  * Ownership  The text is borrowed until the last mutation.
  */
-#ifndef FRONTEND_KVCTL_FORMATS_JSON_PARTS_H
-#define FRONTEND_KVCTL_FORMATS_JSON_PARTS_H
+#ifndef COMMON_TYPES_JSON_JSON_PARTS_H
+#define COMMON_TYPES_JSON_JSON_PARTS_H
 
 #include "common/types/json/elements_json.h"
 #include "common/types/stream.h"
 #include "common/types/value_parts.h"
+
+#define JSON_PART_BYTES (240u << 10) /* of a mutation */
 
 /* A collection's JSON values, each with its brackets. */
 struct json_collection {
@@ -40,16 +42,19 @@ struct json_parts {
 
 void json_parts_deinit(struct json_parts *parts);
 
+void json_parts_begin(
+    struct json_parts *parts, const struct json_collection *collection);
+
 /*
- * Validates the whole collection. CONFLICT: its deadlines cannot be matched to
- * batches, although it may be valid.
+ * The same, after validating the whole collection. CONFLICT: its deadlines
+ * cannot be matched to batches, although it may be valid.
  */
-enum status json_parts_begin(struct json_parts *parts,
+enum status json_parts_begin_checked(struct json_parts *parts,
     const struct json_collection *collection, struct error *err) MUST_CHECK;
 
 /*
  * Returns the next mutation while `has_more` is set, borrowed until the next
- * call. Fails only if the text has changed.
+ * call. Fails as json_parts_begin_checked() would.
  */
 enum status json_parts_next(
     struct json_parts *parts, struct slice *out, struct error *err) MUST_CHECK;

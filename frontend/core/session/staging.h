@@ -1,18 +1,18 @@
 /*
- * staging - writes the large values of scripts in pieces, so that other writes
+ * staging - writes large values in pieces, so that other writes
  * do not wait while one is applied as a whole, and so that they do not count
  * towards the bytes that one batch may rewrite.
  *
- * The pieces go to a key that no client sees. The scripts' group then moves the
- * value to its real key, so their writes take effect atomically and under the
+ * The pieces go to a key that no client sees. The client's group then moves the
+ * value to its real key, so its writes take effect atomically and under the
  * group's conditions, or not at all. Abandoned pieces expire.
  *
  * Failure    As for any group: on_done gets the reason why there is nothing to
  *            move.
  * Threads    All on the loop's thread.
  */
-#ifndef FRONTEND_REDIS_SCRIPT_CLIENT_STAGING_H
-#define FRONTEND_REDIS_SCRIPT_CLIENT_STAGING_H
+#ifndef FRONTEND_CORE_SESSION_STAGING_H
+#define FRONTEND_CORE_SESSION_STAGING_H
 
 #include <stdbool.h>
 

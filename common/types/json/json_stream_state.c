@@ -1,10 +1,10 @@
-#include "frontend/kvctl/formats/json_stream_state.h"
+#include "common/types/json/json_stream_state.h"
 
 #include "common/base/text.h"
 #include "common/types/elements.h"
 #include "common/types/json/elements_json.h"
 #include "common/types/json/stream_groups_json.h"
-#include "frontend/kvctl/formats/json_token.h"
+#include "common/types/json/json_token.h"
 
 struct state_reader {
 	size_t batch_bytes;

@@ -1,4 +1,4 @@
-#include "frontend/kvctl/formats/json_token.h"
+#include "common/types/json/json_token.h"
 
 #include "common/base/text.h"
 
