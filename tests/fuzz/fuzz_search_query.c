@@ -7,6 +7,9 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/search/small_index.h"
 
+/* The clock stands still, and a GROUPBY of lists may take days. */
+#define STEPS_MAX 20000U
+
 #define SCHEMA                                                        \
 	"SCHEMA $.t AS t TEXT INDEXEMPTY $.g AS g TAG INDEXEMPTY "    \
 	"INDEXMISSING "                                               \
@@ -49,8 +52,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		fill_shop(shop, definitions[shop - shops]);
 	small_index_begin(shop, data[0] % 2 == 0 ? &ft_search : &ft_aggregate,
 	    slice_of(data + 1, size - 1), 2U + data[0] / 2 % 2, &command);
-	while (!search_command_step(&command))
-		continue;
+	for (unsigned steps = 1; !search_command_step(&command); steps++)
+		if (steps == STEPS_MAX)
+			budget_fail(&command.budget, "too many steps");
 	CHECK(budget_is_ok(&command.budget)
 		? buffer_size(&command.reply.bytes) > 0
 		: command.budget.error.code == STATUS_INVALID);

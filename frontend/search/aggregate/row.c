@@ -21,7 +21,7 @@ spend_budget(struct scope *scope, size_t steps, size_t bytes)
 	struct row *row = (struct row *)scope;
 
 	row->kept_bytes += bytes;
-	return budget_charge(row->query->budget, bytes) &&
+	return (bytes == 0 || budget_charge(row->query->budget, bytes)) &&
 	    budget_spend(row->query->budget, steps);
 }
 
@@ -291,6 +291,8 @@ row_get(struct row *row, unsigned slot)
 
 	if (property->value.kind == ROW_UNLOADED)
 		property->value = load(row, property);
+	if (property->value.text.size == 0)
+		return property->value;
 	/* The caller may copy the value, and do so for thousands of keys. */
 	row->lent_bytes += property->value.text.size;
 	return budget_charge(row->query->budget, property->value.text.size) &&

@@ -167,8 +167,9 @@ row_grouper_add(struct row_grouper *grouper, struct row *row)
 	for (size_t i = 0; i < grouper->reducer_count; i++)
 		reduction_add(&grouper->reducers[i], &group->reductions[i],
 		    group->named.place, row);
-	row_refund_copies(row);
 	grouper->is_expanding = advance_keys(grouper, row);
+	if (grouper->is_expanding)
+		row_refund_copies(row);
 }
 
 bool

@@ -7,6 +7,7 @@
 #include "common/codec/append.h"
 #include "common/codec/decimal.h"
 #include "common/net/spool_file.h"
+#include "common/os/bus_guard.h"
 #include "common/os/path.h"
 #include "common/os/random.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -319,19 +320,39 @@ parse(struct search_command *command, struct arguments *args)
 		call->count = arguments_take_count(args, "COUNT", 0, INT64_MAX);
 }
 
+struct page_read {
+	struct search_reply *reply;
+	struct unread_rows *rows;
+	uint64_t count;
+	uint64_t total;
+};
+
+static enum status
+read_page(void *context, struct error *err)
+{
+	const struct page_read *page = context;
+
+	write_page(page->reply, page->rows, page->count, page->total);
+	return STATUS_OK;
+}
+
 /* A read that fails consumes nothing, so it can be repeated with fewer rows. */
 static void
 read_cursor(struct search_command *command, struct cursor *cursor)
 {
 	const struct cursor_call *call = command->state;
 	struct unread_rows rows = {.later = cursor->later};
+	struct page_read page = {&command->reply, &rows,
+	    call->count > 0 ? call->count : cursor->options.count,
+	    cursor->total};
+	struct error cause;
 	bool has_more;
 
 	if (cursor->spooled != NULL)
 		rows.spooled = spool_buffer_slice(cursor->spooled);
-	write_page(&command->reply, &rows,
-	    call->count > 0 ? call->count : cursor->options.count,
-	    cursor->total);
+	if (bus_guard_run(read_page, &page, &cause) != STATUS_OK)
+		budget_fail(&command->budget,
+		    "ERR cannot read the cursor's file: %s", cause.text);
 	if (!budget_is_ok(&command->budget))
 		return;
 	has_more = rows.spooled.size > 0 || rows.later.size > 0;

@@ -60,8 +60,9 @@ evaluate_operand(const struct expression *operand, struct scope *scope)
 	if (value.kind == ROW_LIST)
 		scope_fail(
 		    scope, "ERR only `exists` and conditions take a list");
-	return scope->spend(scope, value.text.size, 0) ? value
-						       : row_value_missing();
+	return value.text.size == 0 || scope->spend(scope, value.text.size, 0)
+	    ? value
+	    : row_value_missing();
 }
 
 static struct row_value
