@@ -41,7 +41,7 @@ DATE_PARTS: dict[str, Callable[[time.struct_time], int]] = {
 
 
 def seconds_of(row: dict) -> int:
-    return 1700000000 + int(row["n"]) * 7654321
+    return int(1700000000 + row["n"] * 7654321)
 
 
 def date_of(row: dict) -> time.struct_time:
@@ -61,8 +61,8 @@ OPERANDS: dict[str, Callable[[dict], Any]] = {
         lambda row: int(abs(row["n"]) + 1).bit_length() - 1,
     "strlen(substr(@__key, @n, 3))":
         lambda row: len(row["__key"][int(row["n"]):][:3]),
-    "strlen(format('%s%%%s', @n, @kind))":
-        lambda row: len("%d%%%s" % (row["n"], row["kind"])),
+    "strlen(format('%s%%%s', floor(@n), @kind))":
+        lambda row: len("%d%%%s" % (row["n"] // 1, row["kind"])),
     "floor(geodistance(@n, 0, '0,0') / 1000)":
         lambda row: int(abs(math.radians(row["n"])) * EARTH_RADIUS_KM),
     "(timefmt(%s, '%%j') + 0)" % TIME: lambda row: date_of(row).tm_yday,
