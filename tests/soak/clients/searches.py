@@ -5,6 +5,7 @@ from soak.client import Client
 from soak.link import accept, classify, is_error
 from soak.world import IMPORT_DATABASE, SEARCH_DATABASE, World
 from support.clients.binary_client import BinaryClient
+from support.nodes.node import PATIENCE
 from support.search.oracle import Documents, Oracle
 from support.search.scan import scan
 from support.search.vectors import random_shape
@@ -13,8 +14,8 @@ from support.search.writes import Writes, is_misfit
 KEY_COUNT = 300
 ROUND_COUNT = 6
 ROUND_DOCUMENTS = 100
-# Indexing a round takes about 100 ms of CPU time, and storing it a few.
-DOCUMENT_WORDS = 1500
+# All are distinct, so indexing them takes much longer than storing them.
+DOCUMENT_WORDS = 1000
 
 
 class Searches(Client):
@@ -62,15 +63,16 @@ class Imports(Client):
     def __init__(self, world: World, seed: int) -> None:
         super().__init__(world, seed, "imports")
         self.link = self.connect(database=IMPORT_DATABASE)
-        self.reader = self.connect(database=IMPORT_DATABASE)
         self.names: list[str] = []  # of the indexes that may exist
         self.texts = [" ".join("w%dx%d" % (word, number)
                                for word in range(DOCUMENT_WORDS))
                       for number in range(ROUND_DOCUMENTS)]
 
     def check_counts(self, name: str, texts: dict[str, int]) -> None:
-        replies = self.reader.transaction(*(
-            ("FT.SEARCH", name, text, "LIMIT", 0, 0) for text in texts))
+        """Asks the node of the writes, since no other paces them."""
+        replies = self.link.transaction(*(
+            ("FT.SEARCH", name, text, "LIMIT", 0, 0, "TIMEOUT",
+             2000 * PATIENCE) for text in texts))
         assert replies is not None
         counts = [accept(classify(reply))[0] for reply in replies]
         assert counts == list(texts.values()), (name, texts, counts)
