@@ -20,7 +20,7 @@ $(call bench_program,bench_engine,storaged peers,$(patsubst \
 
 bench-programs: $(BENCH_PROGRAMS)
 
-bench: ## run benchmarks (ONLY=servers, peers, fairness, engine, latency, scale, cluster, puts, shards, move, search or vectors)
+bench: ## run benchmarks (ONLY=servers, peers, fairness, engine, latency, scale, cluster, puts, shards, move or search)
 	@for name in $(or $(ONLY),servers peers); do \
 	    $(MAKE) --no-print-directory bench-$$name \
 		$(if $(ONLY)$(ROUNDS),,ROUNDS=3) || exit; done
@@ -71,15 +71,10 @@ bench-move: deps-test
 	@$(MAKE) --no-print-directory build
 	@./tests/bench/bench_move.py $(BUILD) $(BENCH_MOVE)
 
-.PHONY: bench-search bench-vectors
+.PHONY: bench-search
 bench-search: deps-vectors
 	@$(MAKE) --no-print-directory build
 	@KVSTORE_BUILD=$(BUILD) ./tests/bench/bench_search.py $(BENCH_SEARCH)
-
-bench-vectors: deps-vectors
-	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
-	@$(MAKE) --no-print-directory build
-	@KVSTORE_BUILD=$(BUILD) ./tests/bench/bench_vectors.py $(BENCH_VECTORS)
 
 bench-puts: deps-bench
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs

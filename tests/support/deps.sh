@@ -63,9 +63,9 @@ chart="$build python3 python3-yaml git iproute2 openssl ca-certificates"
 bench="$test openssl nginx-light wrk"
 # The job queue that bench-peers measures comes from npm.
 bullmq=$run
-# The benchmarks of search. NumPy finds the exact neighbors with OpenBLAS.
-vectors="$build python3 python3-numpy libopenblas0-serial python3-hnswlib
-    valgrind"
+# The benchmark of search, its data and its peers. git extracts the baseline.
+vectors="$build python3 python3-numpy python3-scipy libopenblas0-serial
+    python3-hnswlib python3-faiss dataset-fashion-mnist dict-gcide valgrind git"
 # A service, its packages, and a debugger. The tests have no network.
 manual="$run $node $deb iproute2 gdb systemd"
 # The benchmark of the engine alone, and the engines that it is compared with.

@@ -1,17 +1,14 @@
-"""The documents of the search benchmarks, with their indexes and queries."""
+"""The documents of the search benchmarks, with their indexes."""
 
-import string
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 import numpy as np
 
-from search.vectors import NEIGHBORS, QUERIES, SEED, Vectors, zipf
+from search.debian_data import SEED
 
 COLORS = 10
 DOCUMENTS_PER_OWNER = 10
-VOCABULARY = 50000
-WORDS_PER_TEXT = 60
 PRODUCT_SCHEMA = "owner TAG color TAG price NUMERIC time NUMERIC"
 # Odd, so that each number has its own key, and keys arrive in no order.
 KEY_MULTIPLIER = 0x9e3779b1
@@ -22,7 +19,6 @@ Command = tuple[str | bytes | int, ...]
 class DataSet(NamedTuple):
     """Each index has `count` documents."""
 
-    name: str
     count: int
     indexes: dict[str, str]  # the arguments of FT.CREATE
     writes: Callable[[], Iterator[Command]]
@@ -39,14 +35,6 @@ def numbers_in(reply: list) -> list[int]:
             for key in reply[1:]]
 
 
-def word_of(rank: int) -> str:
-    word = "w"
-    while rank:
-        rank, letter = divmod(rank, len(string.ascii_lowercase))
-        word += string.ascii_lowercase[letter]
-    return word
-
-
 def product_fields(count: int) -> Iterator[Command]:
     columns = np.random.default_rng(SEED).integers(
         [[count // DOCUMENTS_PER_OWNER], [COLORS], [100000]], size=(3, count))
@@ -55,13 +43,13 @@ def product_fields(count: int) -> Iterator[Command]:
                "price", f"{cents / 100:.2f}", "time", number)
 
 
-def products(count: int) -> DataSet:
+def products(count: int, schema: str = PRODUCT_SCHEMA) -> DataSet:
     def writes() -> Iterator[Command]:
         for number, fields in enumerate(product_fields(count)):
             yield "HSET", key_of(number), *fields
 
-    return DataSet("products", count, {
-        "products": f"PREFIX 1 doc: SCHEMA {PRODUCT_SCHEMA}"}, writes)
+    return DataSet(
+        count, {"products": f"PREFIX 1 doc: SCHEMA {schema}"}, writes)
 
 
 def tenants(index_count: int, count: int) -> DataSet:
@@ -69,56 +57,46 @@ def tenants(index_count: int, count: int) -> DataSet:
         for number, fields in enumerate(product_fields(index_count * count)):
             yield "HSET", f"t{number % index_count}:{number}", *fields
 
-    return DataSet("tenants", count, {
+    return DataSet(count, {
         f"t{number}": f"PREFIX 1 t{number}: SCHEMA {PRODUCT_SCHEMA}"
         for number in range(index_count)}, writes)
 
 
-def texts(count: int) -> DataSet:
+def texts(bodies: Sequence[str]) -> DataSet:
+    """Has no stop words, like FTS5. The field `year` is not indexed."""
     def writes() -> Iterator[Command]:
-        rng = np.random.default_rng(SEED)
-        words = np.array(list(map(word_of, range(VOCABULARY))), object)
-        for number in range(count):
-            text = words[zipf(rng, VOCABULARY, (WORDS_PER_TEXT,))].tolist()
-            yield "HSET", key_of(number), "text", " ".join(text)
+        for number, body in enumerate(bodies):
+            yield ("HSET", key_of(number), "text", body, "number", number,
+                   "owner", number // DOCUMENTS_PER_OWNER, "year", number % 20)
 
-    return DataSet("texts", count, {
-        "texts": "PREFIX 1 doc: SCHEMA text TEXT"}, writes)
+    return DataSet(len(bodies), {
+        "texts": "PREFIX 1 doc: STOPWORDS 0 SCHEMA text TEXT number NUMERIC "
+        "owner TAG"}, writes)
 
 
-def embeddings(vectors: Vectors, *algorithms: str) -> DataSet:
-    """Has an index for each algorithm, with the algorithm as its name."""
+def vector_schema(algorithm: str, dimensions: int, metric: str) -> str:
+    return (f"VECTOR {algorithm} 6 TYPE FLOAT32 DIM {dimensions} "
+            f"DISTANCE_METRIC {metric}")
+
+
+def embeddings(vectors: np.ndarray, metric: str, algorithm: str,
+               copies: int = 1) -> DataSet:
+    """The index has the algorithm as its name."""
     def writes() -> Iterator[Command]:
-        for number, vector in enumerate(vectors):
-            yield ("HSET", key_of(number), "vector", vector,
-                   "mod10", number % 10, "mod100", number % 100)
+        for number in range(copies * len(vectors)):
+            yield ("HSET", key_of(number), "mod100", number % 100,
+                   "vector", vectors[number % len(vectors)].tobytes())
 
-    return DataSet(f"vectors{vectors.dimensions}", vectors.count, {
-        algorithm: "PREFIX 1 doc: SCHEMA mod10 TAG mod100 NUMERIC "
-        f"vector VECTOR {algorithm} 6 TYPE FLOAT32 DIM {vectors.dimensions} "
-        "DISTANCE_METRIC COSINE" for algorithm in algorithms}, writes)
-
-
-def rare_tag_queries() -> list[Command]:
-    return [("FT.SEARCH", "products", f"@owner:{{o{number}}}",
-             "SORTBY", "time", "DESC") for number in range(QUERIES)]
+    return DataSet(copies * len(vectors), {
+        algorithm: "PREFIX 1 doc: SCHEMA mod100 TAG vector " +
+        vector_schema(algorithm, vectors.shape[1], metric)}, writes)
 
 
-def tag_and_range_queries() -> list[Command]:
-    return [("FT.SEARCH", "products",
-             f"@color:{{c{low % COLORS}}} @price:[{low} {low + 100}]",
-             "SORTBY", "time", "DESC") for low in range(100, 100 + QUERIES)]
+def json_embeddings(vectors: np.ndarray) -> DataSet:
+    def writes() -> Iterator[Command]:
+        for number, vector in enumerate(vectors.astype(float).round(6)):
+            yield "JSON.SET", key_of(number), "$", f'{{"v":{vector.tolist()}}}'
 
-
-def five_word_queries() -> list[Command]:
-    """Larger offsets would select rarer words, which are faster."""
-    return [("FT.SEARCH", "texts", "|".join(
-        word_of(rank + number % 10) for rank in (30, 120, 480, 1920, 7680)))
-        for number in range(QUERIES)]
-
-
-def nearest_queries(vectors: Vectors, index: str,
-                    condition: str = "*") -> list[Command]:
-    return [("FT.SEARCH", index, f"{condition}=>[KNN {NEIGHBORS} @vector $q]",
-             "PARAMS", 2, "q", query.tobytes(), "NOCONTENT", "DIALECT", 2)
-            for query in vectors.queries]
+    return DataSet(len(vectors), {
+        "notes": "ON JSON PREFIX 1 doc: SCHEMA $.v AS vector " +
+        vector_schema("FLAT", vectors.shape[1], "COSINE")}, writes)

@@ -2,12 +2,14 @@
 
 import contextlib
 import itertools
+import statistics
 import time
 import unittest
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
+from matrix.costs import await_sleep, cpu_seconds
 from search.data_sets import Command, DataSet
-from search.timing import call_when_loaded, cpu_of
+from search.timing import Pass, call_when_loaded, make_pass
 from support.clients.resp_client import RespClient
 from support.nodes.memory_sampler import Sampler
 from support.nodes.node import Node
@@ -23,8 +25,34 @@ class IndexedNode:
     def __init__(self, node: Node, data: DataSet) -> None:
         self.node = node
         self.data = data
-        self.client = RespClient(node.address("tcp"))
-        self.indexer = node.worker("indexer")["pid"]
+        self.attach()
+
+    def attach(self) -> None:
+        self.client = self.connect()
+        self.indexer = self.node.worker("indexer")["pid"]
+
+    def connect(self) -> RespClient:
+        client = RespClient(self.node.address("tcp"))
+        self.node.test.addCleanup(client.close)
+        return client
+
+    def restart(self) -> None:
+        self.client.close()
+        self.node.end()
+        self.node.start()
+        self.attach()
+
+    def cpu(self) -> float:
+        """Returns the indexer's seconds, which lag while it runs."""
+        return cpu_seconds(self.indexer)
+
+    def cpu_at_rest(self) -> float:
+        await_sleep([self.indexer])
+        return self.cpu()
+
+    def make_pass(self, queries: Sequence[Command]) -> Pass:
+        return make_pass(lambda query: self.client.call(*query), queries,
+                         self.cpu_at_rest)
 
     def write(self, commands: Iterable[Command]) -> int:
         return sum(1 for _ in self.client.pipeline(commands))
@@ -39,9 +67,9 @@ class IndexedNode:
         self.node.wait_for(lambda: not self.node.has_pending_work(),
                            COMPACTION_SECONDS_MAX)
         while True:
-            before = cpu_of([self.indexer])
+            before = self.cpu()
             time.sleep(IDLE_SECONDS)
-            if cpu_of([self.indexer]) - before < IDLE_CPU_SHARE * IDLE_SECONDS:
+            if self.cpu() - before < IDLE_CPU_SHARE * IDLE_SECONDS:
                 return
 
     @contextlib.contextmanager
@@ -64,32 +92,29 @@ class IndexedNode:
         self.write(self.data.writes())
         self.settle(self.data.count)
 
-    def load_in_batches(self) -> list[float]:
-        """Returns the indexer's seconds per document, for each batch."""
+    def load_in_batches(self) -> float:
+        """Returns the indexer's seconds per document, in the median batch."""
         self.create_indexes()
         writes, total, seconds = self.data.writes(), 0, []
         for batch in range(1, BATCHES + 1):
-            before = cpu_of([self.indexer])
+            before = self.cpu()
             count = self.write(itertools.islice(
                 writes, self.data.count * batch // BATCHES - total))
             total += count
             self.settle(total)
-            seconds.append((cpu_of([self.indexer]) - before) / count)
-        return seconds
+            seconds.append((self.cpu() - before) / count)
+        return statistics.median(seconds)
 
 
 @contextlib.contextmanager
-def run_node(directory: str, data: DataSet,
-             settings: str = "") -> Iterator[IndexedNode]:
-    """Fails if a worker exits. The data directory remains."""
+def run_node(programs: str, data: DataSet,
+             settings: str) -> Iterator[IndexedNode]:
+    """Fails if a worker exits."""
     case = unittest.TestCase()
     try:
         node = Node(case, "journal: {sync: never}\n" + settings)
-        node.data = directory
-        indexed = IndexedNode(node.start(), data)
-        with contextlib.closing(indexed.client):
-            yield indexed
+        node.programs = programs
+        yield IndexedNode(node.start(), data)
         node.check_exits()
-        node.end()
     finally:
         case.doCleanups()

@@ -1,29 +1,34 @@
-"""The CPU time that servers take for queries."""
+"""The CPU time that the indexer, or a library, takes for queries."""
 
 import statistics
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any
 
-from matrix.costs import await_sleep, cpu_seconds
 from search.data_sets import Command
 from support.clients.resp_client import RespClient, RespError
 
+# Runs each query once, and returns their median seconds and their answers.
+Pass = Callable[[], tuple[float, list]]
 
-def cpu_of(pids: list[int]) -> float:
-    return sum(map(cpu_seconds, pids))
+
+def make_pass(call: Callable[[Any], Any], queries: Iterable,
+              clock: Callable[[], float] = time.thread_time) -> Pass:
+    def run() -> tuple[float, list]:
+        seconds, answers = [], []
+        for query in queries:
+            before = clock()
+            answers.append(call(query))
+            seconds.append(clock() - before)
+        return statistics.median(seconds), answers
+
+    return run
 
 
-def time_queries(client: RespClient, pids: list[int],
-                 queries: Iterable[Command]) -> tuple[float, list]:
-    """Returns the median seconds, and the replies."""
-    seconds, replies = [], []
-    for query in queries:
-        before = cpu_of(pids)
-        replies.append(client.call(*query))
-        await_sleep(pids)
-        seconds.append(cpu_of(pids) - before)
-    return statistics.median(seconds), replies
+def time_call(call: Callable[[], Any]) -> float:
+    before = time.thread_time()
+    call()
+    return time.thread_time() - before
 
 
 def call_when_loaded(client: RespClient, query: Command) -> Any:
