@@ -26,8 +26,7 @@ fill_shop(struct small_index *shop, const char *definition)
 	    "{\"g\":\"red\",\"n\":0,\"p\":\"1,2\",\"v\":[0,0]}",
 	    "{\"n\":\"wrong\"}",
 	    "{}",
-	    "{\"t\":\" 坐火车，车上有WiFi。"
-	    " the\\t\\\"red\\\" e\\\\-mail \"}",
+	    "{\"t\":\" 火车，车上WiFi the\\t\\\"red\\\" e\\\\-mail \"}",
 	};
 
 	CHECK(small_index_init(shop, slice_of_string(definition), ' '));
