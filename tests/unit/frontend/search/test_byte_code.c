@@ -136,7 +136,7 @@ check_bounds(const struct vector_shape *shape, const double *x, const double *q,
 	return (double)most - least;
 }
 
-/* In two dimensions all errors lie in one plane, and so reach the bounds. */
+/* In two dimensions all errors are coplanar, and so reach the bounds. */
 static void
 bounds_hold_for_any_size_and_scale(void)
 {
