@@ -28,7 +28,7 @@ struct cursor {
 	uint8_t rows[];
 };
 
-/* No row lies in both parts. */
+/* No row is split between the two parts. */
 struct unread_rows {
 	struct slice spooled;
 	struct slice later;
@@ -203,7 +203,7 @@ fits_memory(const struct cursors *cursors, const struct cursor_rows *rows)
 	    cursors->bytes_max;
 }
 
-/* What the disk refuses stays in memory, so cursors work on a full disk. */
+/* Rows that cannot be written stay in memory, so a full disk is tolerated. */
 static void
 spool_rows(struct cursor_rows *rows, struct search_command *command)
 {
