@@ -10,6 +10,8 @@
 #define INDEX_STATUS_SUMMARY STORE_INDEX "/summary.json"
 #define INDEX_STATUS_METRICS STORE_INDEX "/metrics"
 #define INDEX_STATUS_PROBLEM STORE_INDEX "/problem"
+/* And build_report.h describes this one. */
+#define INDEX_STATUS_BUILDS STORE_INDEX "/builds.json"
 
 #define INDEX_STATUS_UNKNOWN "the indexer is down or silent: queries may fail"
 

@@ -1,10 +1,44 @@
 #include "replicator/membership/admin_actions.h"
 
+#include "common/codec/json_text.h"
+#include "common/ipc/index_status.h"
+#include "common/os/clock.h"
+#include "common/worker/settings.h"
 #include "common/worker/worker.h"
 #include "common/base/version.h"
 #include "replicator/membership/member_change.h"
 #include "replicator/membership/node_status.h"
 #include "replicator/writes/writes.h"
+
+/* Several times the most that the indexer writes. */
+#define BUILDS_BYTES_MAX (8U << 10)
+
+/*
+ * Extends the supervisor's object. The indexer's JSON is passed as a string, so
+ * that it cannot damage the rest, and is empty while its state is unknown.
+ */
+static void
+append_node(const struct admin_actions *actions, struct buffer *reply)
+{
+	struct slice node = buffer_slice(&actions->node);
+	struct buffer builds = {0};
+
+	if ((writes_features(actions->writes) & FEATURE_SEARCH) == 0) {
+		buffer_append_slice(reply, node);
+		return;
+	}
+	if (!index_status_read(settings_string(worker_settings(actions->worker),
+				   "runtime_dir"),
+		INDEX_STATUS_BUILDS, &builds) ||
+	    buffer_size(&builds) > BUILDS_BYTES_MAX)
+		buffer_deinit(&builds);
+	buffer_append(reply, node.data, node.size - 1);
+	json_member_number(reply, "now_ms", clock_monotonic_ms(&clock_system));
+	buffer_printf(reply, ",\"index_builds\":");
+	json_text_append(reply, buffer_slice(&builds));
+	buffer_append_byte(reply, '}');
+	buffer_deinit(&builds);
+}
 
 /* Each answer of the supervisor is given once: the next one is newer. */
 static enum status
@@ -12,7 +46,7 @@ tell_node(
     struct admin_actions *actions, struct buffer *reply, struct error *err)
 {
 	if (buffer_size(&actions->node) > 0) {
-		buffer_append_slice(reply, buffer_slice(&actions->node));
+		append_node(actions, reply);
 		buffer_clear(&actions->node, SIZE_MAX);
 		return STATUS_OK;
 	}

@@ -1,6 +1,7 @@
 /*
  * kvctl cluster upgrade: one node at a time, so that the cluster keeps serving.
  */
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -116,6 +117,128 @@ await_all(const struct kvctl *kvctl, const json_t *awaited, struct error *err)
 			return NULL;
 		sleep_ms(CLUSTER_POLL_MS);
 	}
+}
+
+/* Whether a node can search again */
+
+/* Most restarts end sooner, and print nothing. */
+#define FIRST_NOTE_MS 3000U
+#define NOTE_INTERVAL_MS 10000U
+
+/* frontend/workers/indexer/build_report.h describes the figures. */
+struct index_wait {
+	long long goal_ms; /* by the node's clock; 0: it has not answered yet */
+	long long unbuilt_min;
+	long long scanned_max;
+	long long caught_up;
+	uint64_t advanced_ms;
+};
+
+/* A build that keeps starting over, as under many writes, does not advance. */
+static void
+note_progress(struct index_wait *wait, const json_t *builds)
+{
+	long long unbuilt = field_number(builds, "unbuilt");
+	long long scanned = field_number(builds, "scanned");
+	long long caught_up = field_number(builds, "caught_up");
+
+	if (unbuilt < wait->unbuilt_min || scanned > wait->scanned_max ||
+	    (unbuilt == 0 && caught_up != wait->caught_up))
+		wait->advanced_ms = moment_ms();
+	if (unbuilt < wait->unbuilt_min)
+		wait->unbuilt_min = unbuilt;
+	if (scanned > wait->scanned_max)
+		wait->scanned_max = scanned;
+	wait->caught_up = caught_up;
+}
+
+static enum status
+check_builds(struct index_wait *wait, const json_t *node, struct error *err)
+{
+	json_t *builds = json_loads(field_text(node, "index_builds"), 0, NULL);
+	const char *reason = field_text(builds, "reason");
+	enum status status = STATUS_OK;
+
+	if (wait->goal_ms == 0)
+		wait->goal_ms = field_number(node, "now_ms");
+	if (field_number(builds, "indexed_ms") < wait->goal_ms)
+		status = error_set(err, STATUS_BUSY, "%s",
+		    reason[0] != '\0' ? reason
+				      : "the indexer has not reported");
+	if (builds != NULL)
+		note_progress(wait, builds);
+	json_decref(builds);
+	return status;
+}
+
+/* Returns OK once all is indexed that the node had at its first answer. */
+static enum status
+check_indexes(const struct kvctl *kvctl, const json_t *member,
+    struct index_wait *wait, struct error *err)
+{
+	json_t *node = cluster_ask_node(kvctl, member, err);
+	enum status status = STATUS_OK;
+
+	if (node == NULL)
+		return err->code;
+	/* Release 0.6.0 lacks it, and so does a store without search. */
+	if (json_object_get(node, "index_builds") != NULL)
+		status = check_builds(wait, node, err);
+	json_decref(node);
+	return status;
+}
+
+/* A node also upgrades if its indexer is down, and had no search to lose. */
+static bool
+has_indexer(const json_t *node)
+{
+	const json_t *worker;
+	size_t i;
+
+	json_array_foreach(
+	    json_object_get(json_object_get(node, "server"), "workers"), i,
+	    worker)
+	{
+		if (field_is(worker, "role", "indexer") &&
+		    field_is(worker, "state", "ready"))
+			return true;
+	}
+	return false;
+}
+
+/* A build may take any time, as long as it advances within each --timeout. */
+static enum status
+await_indexes(
+    const struct kvctl *kvctl, const json_t *member, struct error *err)
+{
+	const char *name = field_text(member, "name");
+	struct index_wait wait = {
+	    .unbuilt_min = LLONG_MAX, .advanced_ms = moment_ms()};
+	uint64_t note_ms = moment_ms() + FIRST_NOTE_MS;
+	struct error reason;
+
+	if (arguments_has(kvctl->arguments, OPTION_FORCE))
+		return STATUS_OK;
+	while (check_indexes(kvctl, member, &wait, &reason) != STATUS_OK) {
+		bool is_stuck =
+		    moment_ms() >= wait.advanced_ms + kvctl->timeout_ms;
+
+		if (is_stuck || moment_ms() >= note_ms) {
+			kvctl_say(EXIT_DONE,
+			    "waiting for the indexes of %s: %s", name,
+			    reason.text);
+			note_ms = moment_ms() + NOTE_INTERVAL_MS;
+		}
+		if (is_stuck)
+			return error_set(err, STATUS_CONFLICT,
+			    "the indexes of %s make no progress, so the "
+			    "upgrade "
+			    "stops: see kvctl index list on that node, and run "
+			    "this command again, or add --force",
+			    name);
+		sleep_ms(CLUSTER_POLL_MS);
+	}
+	return STATUS_OK;
 }
 
 /* Planning */
@@ -302,6 +425,22 @@ refuse_old(const char *name, const json_t *outcome, struct error *err)
 	    name);
 }
 
+/* The nodes of an interrupted upgrade may still be rebuilding their indexes. */
+static enum status
+await_upgraded(const struct kvctl *kvctl, const json_t *const members[],
+    json_t *const nodes[], size_t count, struct error *err)
+{
+	bool restarts_any = false;
+
+	for (size_t i = 0; i < count; i++)
+		restarts_any |= !is_current(nodes[i]);
+	for (size_t i = 0; restarts_any && i < count; i++)
+		if (is_current(nodes[i]) && has_indexer(nodes[i]) &&
+		    await_indexes(kvctl, members[i], err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
 static enum status
 take_turn(const struct kvctl *kvctl, const json_t *member, bool is_upgrade,
     struct error *err)
@@ -349,6 +488,8 @@ run(const struct kvctl *kvctl, bool is_upgrade)
 	count = list_members(status, members);
 	for (size_t i = 0; is_upgrade && result == STATUS_OK && i < count; i++)
 		result = look_at(kvctl, members[i], &nodes[i], &err);
+	if (result == STATUS_OK && is_upgrade && !is_dry)
+		result = await_upgraded(kvctl, members, nodes, count, &err);
 	for (size_t i = 0; result == STATUS_OK && i < count; i++) {
 		bool restarts = !is_upgrade || !is_current(nodes[i]);
 
@@ -358,6 +499,9 @@ run(const struct kvctl *kvctl, bool is_upgrade)
 			    json_object_get(nodes[i], "reload"));
 		else
 			result = take_turn(kvctl, members[i], is_upgrade, &err);
+		if (result == STATUS_OK && restarts && !is_dry &&
+		    has_indexer(nodes[i]))
+			result = await_indexes(kvctl, members[i], &err);
 	}
 	for (size_t i = 0; i < count; i++)
 		json_decref(nodes[i]);

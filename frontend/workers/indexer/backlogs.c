@@ -40,16 +40,10 @@ deserves_pacing(const struct index *index, uint64_t now_ms)
 	    now_ms < index->queried_ms + QUERIED_MS;
 }
 
-static size_t
-pending_bytes(const struct index *index)
-{
-	return buffer_size(&index->changes) + buffer_size(&index->additions);
-}
-
 static bool
 is_behind(const struct index *index, uint64_t now_ms)
 {
-	return pending_bytes(index) > 0 && index->behind_since_ms != 0 &&
+	return index_pending_bytes(index) > 0 && index->behind_since_ms != 0 &&
 	    now_ms >= index->behind_since_ms + LIST_AFTER_MS;
 }
 
@@ -108,7 +102,7 @@ measure_lag(struct listed_index *listed, uint64_t now_ms)
 {
 	const struct index *index = listed->index;
 	const struct backlog_sample *oldest = &listed->samples[0];
-	int64_t pending = (int64_t)pending_bytes(index);
+	int64_t pending = (int64_t)index_pending_bytes(index);
 	int64_t done = (int64_t)index->noted_bytes - pending;
 	int64_t elapsed_ms;
 

@@ -90,6 +90,10 @@ struct index {
 	uint64_t noted_bytes; /* all that were added to `changes` */
 	uint64_t load; /* of the documents that were written */
 	bool is_listed;
+	/* For build_report.h: */
+	uint64_t indexed_ms;
+	uint64_t mark_ms;
+	uint64_t mark_bytes; /* `noted_bytes` at that time */
 	struct error failure; /* why it could not advance */
 	bool is_paused; /* after that failure, until the next tick */
 	uint64_t slow_turn; /* the last in which a slice was too short */
@@ -143,6 +147,12 @@ index_changes(const struct index *index)
 	if (index->target != NULL)
 		changes.size = index->target->change_bytes;
 	return changes;
+}
+
+static inline size_t
+index_pending_bytes(const struct index *index)
+{
+	return buffer_size(&index->changes) + buffer_size(&index->additions);
 }
 
 /* Returns NULL unless the index has a predecessor, and is not built yet. */

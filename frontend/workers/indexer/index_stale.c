@@ -179,7 +179,8 @@ index_reconcile_page(struct index *index, struct error *err)
 	}
 	if (err->code == STATUS_OK) {
 		list_additions(index, page->keys, page->count);
-		index->compared_count += page->count;
+		/* A page of keys of other types is progress too. */
+		index->compared_count += page->count > 0 ? page->count : 1;
 		advance_range(index, buffer_slice(&page->resume));
 	}
 	key_page_deinit(page);

@@ -7,7 +7,7 @@
  * Privileges  It reads the store, and writes only DATA/index and RUNTIME/index
  *             (common/worker/sandbox.h).
  * Files       Segments (frontend/search/FORMAT.md), the filter of the ring, and
- *             the files of index_report.h and backlogs.h.
+ *             the files of index_report.h, build_report.h and backlogs.h.
  * Signals     SIGTERM requests a restart; SIGINT and SIGHUP are ignored.
  * Exit codes  sysexits: 0 after STOP. Open segments are written first, as far
  *             as SAVE_MS allows. The next process indexes the rest again.
@@ -26,6 +26,7 @@
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
 #include "frontend/workers/indexer/backlogs.h"
+#include "frontend/workers/indexer/build_report.h"
 #include "frontend/workers/indexer/index_report.h"
 #include "frontend/workers/indexer/index_work.h"
 #include "frontend/workers/indexer/query_queue.h"
@@ -174,6 +175,7 @@ on_tick(void *context)
 		index_catalog_tick(&indexer->catalog);
 	run_turn(indexer);
 	report(indexer);
+	build_report_publish(&indexer->follower);
 	restart_if_directory_is_new(indexer);
 	if (indexer->needs_trim && !indexer->has_worked)
 		(void)malloc_trim(0);
@@ -267,6 +269,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 		return err->code;
 	backlogs_init(&indexer->backlogs, indexer->follower.runtime_directory);
 	indexer->backlogs.is_enabled = paces_writes(settings);
+	build_report_begin(indexer->follower.runtime_directory);
 	index_report_begin(indexer->follower.runtime_directory);
 	/* This enters the sandbox, which an earlier thread would escape. */
 	worker_ready(worker);

@@ -1,7 +1,7 @@
 $(call library,frontend/workers/indexer,\
     backlogs.c dissolve_policy.c follower.c ft_info.c index.c index_catalog.c \
     index_report.c index_stale.c index_work.c list_documents.c query_queue.c \
-    index_query.c query_start.c \
+    build_report.c index_query.c query_start.c \
     routes.c segment_writer.c store_source.c,\
     common/executor common/feed common/ipc common/lsm/view common/metrics \
     common/quota frontend/core frontend/search,)
