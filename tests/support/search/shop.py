@@ -1,4 +1,4 @@
-"""A few hashes and JSON documents, for tests that know each aggregation's rows."""
+"""A few hashes and JSON documents, for tests of aggregations."""
 
 import json
 import shlex
