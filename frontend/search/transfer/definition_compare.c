@@ -78,6 +78,7 @@ definition_starts_with(
 {
 	if (whole->field_count < start->field_count ||
 	    whole->is_json != start->is_json ||
+	    !slice_equal(whole->filter.text, start->filter.text) ||
 	    whole->language != start->language ||
 	    whole->has_own_stop_words != start->has_own_stop_words ||
 	    !is_near(whole->score, start->score))
