@@ -15,7 +15,7 @@
 #define SILENCE_MS failure_timeout(SILENCE_OF_WORKER, 500)
 
 #define HEAVIEST_DIVISOR 8U
-/* Up to 16 small documents a second cause no backlog, whoever else writes. */
+/* A writer of up to 16 small documents a second is never held. */
 #define CAUSE_WEIGHT_MIN (32 * (uint64_t)BACKLOG_WRITE_WEIGHT)
 
 struct write_pacing {

@@ -1,5 +1,5 @@
 /*
- * build_report - tells kvctl cluster upgrade how far the indexes are.
+ * build_report - reports the progress of the indexes to kvctl cluster upgrade.
  *
  * The file INDEX_STATUS_BUILDS is a JSON object. kvctl of any release reads it,
  * so members are only added:
