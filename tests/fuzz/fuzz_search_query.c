@@ -39,7 +39,7 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const char *const definitions[] = {
-	    "ON JSON " SCHEMA, "ON JSON LANGUAGE chinese " SCHEMA};
+	    ("ON JSON " SCHEMA), ("ON JSON LANGUAGE chinese " SCHEMA)};
 	static struct small_index shops[2];
 	struct search_command command;
 	struct small_index *shop;

@@ -28,6 +28,11 @@ note_candidate(struct vector_scan *scan, uint32_t doc, float least, float most)
 {
 	struct range_state *state = (struct range_state *)scan;
 
+	/* A byte code's bound is certain, but was rounded to a float. */
+	if (nextafterf(most, INFINITY) <= state->vector->radius) {
+		doc_set_put(&state->inside, doc, true);
+		return;
+	}
 	doc_set_put(&state->candidates, doc, true);
 	state->candidate_count++;
 }

@@ -1,9 +1,9 @@
 /*
  * vector_ranges - decides the VECTOR_RANGE conditions of one segment in steps.
  *
- * A pass over the query scans the codes, and leaves candidates. These are read
- * from the store one at a time, so that other queries can run. The pass is then
- * repeated, until it leaves none.
+ * A pass over the query scans the codes. The vectors that these cannot decide
+ * are candidates, which are read from the store one at a time, so that other
+ * queries can run. The pass is then repeated, until it leaves none.
  */
 #ifndef FRONTEND_SEARCH_MATCH_VECTOR_RANGES_H
 #define FRONTEND_SEARCH_MATCH_VECTOR_RANGES_H

@@ -256,7 +256,7 @@ several_ranges_are_decided_in_passes(void)
 	CU_ASSERT(
 	    search("@v:[VECTOR_RANGE 4000 $q] -@v:[VECTOR_RANGE 3700 $q]\n"
 		   "NOCONTENT\nDIALECT\n2" VECTOR) == expected);
-	CU_ASSERT(expected > 1000);
+	CU_ASSERT(expected > 1000 && reads > 0 && reads < expected);
 	close_shop();
 }
 
