@@ -56,7 +56,7 @@ async function errorOf(response) {
  * @param {RequestInit} options
  */
 async function request(path, options) {
-	const headers = {...credentials,
+	const headers = {...credentials, ...options.headers,
 		Accept: "application/json; login=form; redirect=none; touch=none"};
 	const response = await fetch(path, {...options, headers}).catch(() => {
 		throw new ApiError(0, "The node did not respond.");
@@ -178,14 +178,42 @@ export async function read(db, key, signal) {
 		.text();
 }
 
+/** @type {(value: any) => any} */
+const decodeResult = (value) => Array.isArray(value) ? value.map(decodeResult)
+	: typeof value === "string" ? atob(value) : value;
+
+/**
+ * Runs a Redis command that reads, and returns its result with Bytes.
+ * @param {number} db
+ * @param {(Bytes | number)[]} words
+ * @param {AbortSignal} signal
+ * @returns {Promise<any>}
+ */
+export async function runCommand(db, words, signal) {
+	const body =
+		JSON.stringify(words.map((word) => ({b64: btoa(String(word))})));
+	const response = await request("command?db=" + db, {method: "POST", body,
+		signal, headers: {"Upstash-Encoding": "base64"}});
+	return decodeResult((await response.json()).result);
+}
+
+/**
+ * The member "json" of an operation is the valid text of a document.
+ * @type {(key: Bytes, operation: Json) => Bytes}
+ */
+const encodeOperation = (key, {json, ...rest}) =>
+	fromText(JSON.stringify({...rest, key_b64: btoa(key)})).slice(0, -1) +
+		(json === undefined ? "" : ',"json":' + json) + "}";
+
 /**
  * Applies the operations of a batch to one key, atomically.
  * @type {(db: number, key: Bytes, operations: Json[]) => Promise<Json>}
  */
 export const write = (db, key, operations) => requestWrite("batch?db=" + db, {
 	method: "POST",
-	body: JSON.stringify({write: operations.map(
-		(operation) => ({...operation, key_b64: btoa(key)}))}),
+	body: Uint8Array.from(`{"write":[${operations.map(
+		(operation) => encodeOperation(key, operation))}]}`,
+	(byte) => byte.charCodeAt(0)),
 }).catch((error) => {
 	throw error.status !== 412 ? error : new ApiError(412,
 		"Nothing was written: another client has created, changed or " +

@@ -4,7 +4,7 @@ import {bytesOf, follow, withPrefix} from "./api.js";
 import {make, table} from "./common.js";
 import {button, connectionState, errorMessage, link, prefixForm, redraw,
 	showShort, timeOfDay} from "./forms.js";
-import {DOCUMENT, decodeEntry, parseJson} from "./values.js";
+import {DOCUMENT, decodeEntry, parseJson, typeName} from "./values.js";
 
 /**
  * @typedef {import("./api.js").Json} Json
@@ -20,7 +20,7 @@ function describeValue(event) {
 	const {type, rows} = decodeEntry(event, 0);
 	return type === "string" || type === DOCUMENT ? showShort(rows[0][0], 100)
 		: make("span", "note",
-			type === "omitted" ? event.type ?? "string" : type);
+			type === "omitted" ? typeName(event.type ?? "string") : type);
 }
 
 /**

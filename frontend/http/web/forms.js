@@ -161,20 +161,28 @@ export const input = (properties) => Object.assign(
  * @param {Node | string} label
  * @param {Bytes} data
  */
-export function showValue(label, data) {
+export function showValue(label, data, foldsArrays = false) {
 	const formatted = formatJson(data);
+	const folded = foldsArrays ? formatJson(data, {folds: true}) : formatted;
+	const fold = input({type: "checkbox", name: "Fold", checked: true});
 	const body = make("pre");
 	const format =
 		input({type: "checkbox", name: "Format", checked: formatsJson});
-	const draw = () => body.replaceChildren(
-		showLong(format.checked && formatted || data, VALUE_BYTES));
+	const draw = () => {
+		fold.disabled = !format.checked;
+		body.replaceChildren(showLong(format.checked &&
+			(fold.checked ? folded : formatted) || data, VALUE_BYTES));
+	};
+	fold.addEventListener("change", draw);
 	format.addEventListener("change", () => {
 		formatsJson = format.checked;
 		draw();
 	});
 	draw();
 	return make("div", "shown", make("div", "row", make("span", "note", label),
-		formatted ? make("label", "check", format, "Format JSON") : ""), body);
+		formatted ? make("label", "check", format, "Format JSON") : "",
+		folded !== formatted ? make("label", "check", fold, "Fold long arrays")
+			: ""), body);
 }
 
 /**

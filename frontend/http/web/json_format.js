@@ -10,6 +10,9 @@ const JSON_BYTES_MAX = 1 << 20;
 /** Deep nesting can make the indentation far larger than the value. */
 const FORMATTED_BYTES_MAX = 8 << 20;
 const INDENT = "  ";
+/** A longer array, such as an embedding, is shown with only a few items. */
+const FOLD_ABOVE_ITEMS = 20;
+const FOLDED_ITEMS = 5;
 
 /** The last token is empty, and has the white space at the end. */
 const TOKEN = /([ \t\r\n]*)("[^"\\]*(?:\\.[^"\\]*)*"|[\w.+-]+|[^]|$)/g;
@@ -36,18 +39,47 @@ function tokenize(data) {
 export const isJson = (data) => tokenize(data) !== null;
 
 /**
+ * Replaces the items of each long array, but for its first ones, by a note.
+ * @param {Token[]} tokens
+ * @returns {Token[]}
+ */
+function foldArrays(tokens) {
+	/** @type {Token[]} */
+	const kept = [];
+	/** @type {{commas: number, cut: number}[]} */
+	const open = [];
+	for (const token of tokens) {
+		const last = open[open.length - 1];
+		if (token.text === "[" || token.text === "{")
+			open.push({commas: 0, cut: 0});
+		else if (token.text === "," && ++last.commas === FOLDED_ITEMS)
+			last.cut = kept.length + 1;
+		if (token.text === "]" && last.commas >= FOLD_ABOVE_ITEMS) {
+			kept.length = last.cut;
+			kept.push({gap: "", text: `... ${(last.commas + 1 - FOLDED_ITEMS)
+				.toLocaleString("en")} more items`});
+		}
+		if (token.text === "]" || token.text === "}")
+			open.pop();
+		kept.push(token);
+	}
+	return kept;
+}
+
+/**
  * Returns the indented JSON, or null for other and for very large values.
  * @param {Bytes} data
+ * @param {{folds?: boolean}} options a folded result is only for reading
  * @returns {Bytes | null}
  */
-export function formatJson(data) {
+export function formatJson(data, {folds} = {}) {
 	const tokens = data.length > JSON_BYTES_MAX ? null : tokenize(data);
 	if (tokens === null)
 		return null;
 	let formatted = "";
 	let previous = "";
 	let depth = 0;
-	for (const {text} of tokens) {
+	for (const {text} of folds ? foldArrays(tokens) : tokens) {
 		const hasOpened = previous === "{" || previous === "[";
 		const closes = text === "}" || text === "]";
 		depth += Number(hasOpened) - Number(closes);

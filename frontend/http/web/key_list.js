@@ -7,6 +7,7 @@ import {breadcrumbs, button, errorMessage, hrefOf, input, link, listingError,
 	navigate, number, openDialog, plural, prefixForm, showLong, showShort,
 	statusLine} from "./forms.js";
 import {searchKeys} from "./pages.js";
+import {typeName} from "./values.js";
 import {openNewKey} from "./row_dialogs.js";
 import {isOneOfSeveralShards, searchScope} from "./shard_bar.js";
 
@@ -59,7 +60,8 @@ function describeKey(route, {name, type, ttl}) {
 		return make("li", "", link({...route, prefix: name, key: ""},
 			showShort(rest), make("span", "tag", "›")));
 	const element = link({...route, key: name}, showShort(rest), make("span",
-		"tag", (ttl === undefined ? "" : duration(ttl) + " · ") + type));
+		"tag", (ttl === undefined ? "" : duration(ttl) + " · ") +
+		typeName(type)));
 	element.ariaCurrent = String(name === route.key);
 	return make("li", "", element);
 }

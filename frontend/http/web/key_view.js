@@ -9,7 +9,7 @@ import {Confirmation, button, errorMessage, link, navigate, number, openDialog,
 	from "./forms.js";
 import {groupList, groupView} from "./group_view.js";
 import {EDIT_BYTES_MAX, FORMS, editRow, ttlField} from "./row_dialogs.js";
-import {DOCUMENT, changeString, changeTtl, deleteKey, parseEntry}
+import {DOCUMENT, changeValue, changeTtl, deleteKey, parseEntry, typeName}
 	from "./values.js";
 
 /**
@@ -29,52 +29,38 @@ import {DOCUMENT, changeString, changeTtl, deleteKey, parseEntry}
  */
 
 /**
+ * Shows a string or a document.
  * @param {View} view
+ * @param {string} type
  * @returns {Content}
  */
-function stringView({route: {db, key}, signal, reload}) {
+function wholeView({route: {db, key}, signal, reload}, type) {
 	const body = make("div");
 	const action = make("div");
 	async function load() {
 		const entry = parseEntry(await read(db, key, signal), Date.now());
-		if (entry?.type !== "string")
+		if (entry?.type !== type)
 			return reload();
 		const [row] = entry.rows;
-		const edit = button("Edit", () => editRow("string", row, (changed) =>
-			write(db, key, changeString(entry, changed, Date.now()))
+		const edit = button("Edit", () => editRow(type, row, (changed) =>
+			write(db, key, changeValue(entry, changed, Date.now()))
 				.then(reload)));
 		if (row[0].length > EDIT_BYTES_MAX) {
 			edit.toggleAttribute("disabled", true);
 			edit.title = "The console edits up to " + bytes(EDIT_BYTES_MAX);
 		}
 		action.replaceChildren(edit);
-		body.replaceChildren(showValue("Value", row[0]));
+		body.replaceChildren(showValue(FORMS[type].labels[0], row[0],
+			type === DOCUMENT));
 	}
 	return {elements: [body], load, action};
-}
-
-/**
- * @param {View} view
- * @returns {Content}
- */
-function documentView({route: {db, key}, signal, reload}) {
-	const body = make("div");
-	async function load() {
-		const entry = parseEntry(await read(db, key, signal), Date.now());
-		if (entry?.type !== DOCUMENT)
-			return reload();
-		body.replaceChildren(showValue("Document", entry.rows[0][0]));
-	}
-	return {elements: [body], load};
 }
 
 /** @type {(view: View, type: string) => Content} */
 function contentOf(view, type) {
 	const {hasGroups, group} = view.route;
-	if (type === "string")
-		return stringView(view);
-	if (type === DOCUMENT)
-		return documentView(view);
+	if (type === "string" || type === DOCUMENT)
+		return wholeView(view, type);
 	if (type !== "stream" || !hasGroups)
 		return elementView(view, type);
 	return group === undefined ? groupList(view) : groupView(view, group);
@@ -91,7 +77,7 @@ function streamTabs(route, head) {
 }
 
 /** @type {(head: Json) => string} */
-const summarize = (head) => [head.type,
+const summarize = (head) => [typeName(head.type),
 	...head.type === "string" || head.type === DOCUMENT ? []
 		: [plural(head.count, FORMS[head.type].noun)],
 	bytes(head.bytes),

@@ -4,7 +4,7 @@ import {write} from "./api.js";
 import {make} from "./common.js";
 import {button, bytesField, errorMessage, input, labelled, navigate, openDialog,
 	showShort, showValue} from "./forms.js";
-import {TYPES, createKey} from "./values.js";
+import {DOCUMENT, TYPES, createKey, typeName} from "./values.js";
 
 /**
  * @typedef {import("./forms.js").Field} Field
@@ -24,6 +24,7 @@ export const FORMS = {
 	set: {noun: "member", labels: ["Member"]},
 	zset: {noun: "member", labels: ["Member", "Score"]},
 	stream: {noun: "entry", labels: ["ID", "Field", "Value"]},
+	[DOCUMENT]: {noun: "document", labels: ["Document"]},
 };
 
 /**
@@ -73,7 +74,8 @@ export function openNewKey(route) {
 		Object.assign(document.createElement("select"), {name: "Type"});
 	const ttl = ttlField();
 	let form = rowForm(TYPES[0], []);
-	type.append(...TYPES.map((name) => new Option(name)));
+	type.append(...[...TYPES, DOCUMENT].map(
+		(name) => new Option(typeName(name), name)));
 	type.addEventListener("change", () => {
 		const {element} = form;
 		form = rowForm(type.value,

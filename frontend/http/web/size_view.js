@@ -4,6 +4,7 @@ import {bytes, make, renew, table} from "./common.js";
 import {breadcrumbs, button, link, listingError, number, plural, prefixForm,
 	showShort, statusLine} from "./forms.js";
 import {Sizes} from "./pages.js";
+import {typeName} from "./values.js";
 
 /**
  * @typedef {import("./forms.js").Route} Route
@@ -34,7 +35,8 @@ const describeKeys = (route, keys) => keys.length === 0
 	? make("p", "note", "No keys.")
 	: table(["Key", "Type", "Elements", "Size"], keys.map((sized) => [
 		link({...route, view: "keys", key: sized.name}, showShort(sized.name)),
-		sized.type ?? "", sized.count === undefined ? "" : number(sized.count),
+		typeName(sized.type ?? ""),
+		sized.count === undefined ? "" : number(sized.count),
 		describeSize(sized, keys)]));
 
 /**

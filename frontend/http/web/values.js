@@ -22,8 +22,13 @@ import {fromText} from "./bytes.js";
  */
 
 export const TYPES = ["string", "hash", "list", "set", "zset", "stream"];
-/** The console shows values of this type, but does not write them. */
 export const DOCUMENT = "ReJSON-RL";
+
+/**
+ * Returns the name that the console shows for a type of the API.
+ * @type {(type: string) => string}
+ */
+export const typeName = (type) => type === DOCUMENT ? "JSON" : type;
 
 /**
  * JavaScript sorts the members of an object whose names are numbers, but the
@@ -133,12 +138,27 @@ export function parseEntry(text, nowMs) {
 	return result.found ? decodeEntry(result, nowMs) : null;
 }
 
+/**
+ * Other text could end the member early, and add operations to the batch.
+ * @type {(text: Bytes) => Bytes}
+ */
+function checkDocument(text) {
+	try {
+		JSON.parse(text);
+	} catch {
+		throw new Error("This is not valid JSON.");
+	}
+	return text;
+}
+
 /** @type {(type: string, row: Row) => Json} */
 function encodeValue(type, [first, ...rest]) {
 	const encoded = rest.map((bytes) => btoa(bytes));
 	switch (type) {
 	case "string":
 		return {value_b64: btoa(first)};
+	case DOCUMENT:
+		return {json: checkDocument(first)};
 	case "hash":
 		return {hash_b64: {[btoa(first)]: encoded[0]}};
 	case "zset":
@@ -159,12 +179,12 @@ export const createKey = (type, row, ttl) =>
 	[{op: "put", if_none_match: "*", ...encodeValue(type, row), ttl}];
 
 /**
- * Returns the operations that replace a string, and keep its TTL. They fail if
- * the key has changed since it was read.
+ * Returns the operations that replace a string or a document, and keep its TTL.
+ * They fail if the key has changed since it was read.
  * @type {(entry: Entry, row: Row, nowMs: number) => Json[]}
  */
-export const changeString = ({etag, deadlineMs}, row, nowMs) =>
-	[{op: "put", if_match: etag, ...encodeValue("string", row),
+export const changeValue = ({type, etag, deadlineMs}, row, nowMs) =>
+	[{op: "put", if_match: etag, ...encodeValue(type, row),
 		ttl: deadlineMs && Math.max(1, Math.round(deadlineMs - nowMs)) / 1000}];
 
 /**
