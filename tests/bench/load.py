@@ -166,15 +166,23 @@ end
 
 def wrk(port, test, connections, seconds, folder, scheme="http", headers=()):
     """Values of 100 bytes at many keys, over HTTP."""
-    script = os.path.join(folder, "wrk.lua")
     fields = ", ".join("[%r] = %r" % header for header in headers)
+    text = WRK_SCRIPT % (fields, *{
+        "set": ("PUT", "'{\"value\":\"%s\"}'" % ("x" * 100)),
+        "get": ("GET", "nil")}[test])
+    return run_wrk(text, "%s://127.0.0.1:%d" % (scheme, port), connections,
+                   seconds, folder)
+
+
+def run_wrk(text: str, url: str, connections: int, seconds: int,
+            folder: str) -> Load:
+    """`text` is the Lua script that makes the requests."""
+    script = os.path.join(folder, "wrk.lua")
     with open(script, "w") as file:
-        file.write(WRK_SCRIPT % (fields, *{
-            "set": ("PUT", "'{\"value\":\"%s\"}'" % ("x" * 100)),
-            "get": ("GET", "nil")}[test]))
+        file.write(text)
     output = subprocess.run(
         ["wrk", "-t1", "-c%d" % connections, "-d%ds" % seconds, "-s", script,
-         "--latency", "--timeout", "20s", "%s://127.0.0.1:%d" % (scheme, port)],
+         "--latency", "--timeout", "20s", url],
         capture_output=True, text=True, check=True, timeout=300).stdout
     if "Non-2xx" in output or "Socket errors" in output:
         raise RuntimeError("requests failed:\n" + output)

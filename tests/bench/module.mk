@@ -20,7 +20,7 @@ $(call bench_program,bench_engine,storaged peers,$(patsubst \
 
 bench-programs: $(BENCH_PROGRAMS)
 
-bench: ## run benchmarks (ONLY=servers, peers, fairness, engine, latency, scale, cluster, puts, shards, move or search)
+bench: ## run benchmarks (ONLY=servers, peers, fairness, engine, latency, scale, cluster, puts, shards, move, search or webdis)
 	@for name in $(or $(ONLY),servers peers); do \
 	    $(MAKE) --no-print-directory bench-$$name \
 		$(if $(ONLY)$(ROUNDS),,ROUNDS=3) || exit; done
@@ -75,6 +75,11 @@ bench-move: deps-test
 bench-search: deps-vectors
 	@$(MAKE) --no-print-directory build
 	@KVSTORE_BUILD=$(BUILD) ./tests/bench/bench_search.py $(BENCH_SEARCH)
+
+.PHONY: bench-webdis
+bench-webdis: deps-bench
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
+	@KVSTORE_BUILD=$(BUILD) ./tests/bench/bench_webdis.py $(BENCH_WEBDIS)
 
 bench-puts: deps-bench
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs

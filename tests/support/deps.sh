@@ -60,7 +60,7 @@ images="$build python3 python3-yaml git iproute2 skopeo umoci buildah
     containerd runc curl debootstrap"
 # Helm and Kubernetes themselves come from kubernetes_tools.sh.
 chart="$build python3 python3-yaml git iproute2 openssl ca-certificates"
-bench="$test openssl nginx-light wrk"
+bench="$test openssl nginx-light webdis wrk"
 # The job queue that bench-peers measures comes from npm.
 bullmq=$run
 # The benchmark of search, its data and its peers. git extracts the baseline.
