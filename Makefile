@@ -49,7 +49,7 @@ MODULES := common/base common/revision common/executor common/log \
     common/worker common/tls config supervisor storaged/apply storaged \
     storaged/inspect storaged/backup storaged/archive storaged/service \
     frontend frontend/write_client frontend/access frontend/core frontend/protocol frontend/client \
-    frontend/client/library frontend/kvctl/s3 \
+    frontend/client/library frontend/status frontend/kvctl/s3 \
     frontend/search/schema frontend/workers/exporter frontend/http \
     frontend/binary frontend/redis/protocol frontend/search/transfer \
     frontend/redis/table frontend/redis/search frontend/redis \

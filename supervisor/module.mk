@@ -1,5 +1,5 @@
 $(call library,supervisor,\
-    banner.c runtime_watch.c startup.c supervisor.c timers.c \
+    banner.c runtime_watch.c startup.c status_file.c supervisor.c timers.c \
     control/control_socket.c control/requests.c \
     node/answer.c node/attempt.c node/changes.c node/exec_handover.c \
     node/file_reports.c \

@@ -24,6 +24,7 @@
 #include "supervisor/output/notify.h"
 #include "supervisor/resources/data_directory.h"
 #include "supervisor/runtime_watch.h"
+#include "supervisor/status_file.h"
 #include "supervisor/timers.h"
 #include "supervisor/workers/checkpoint_move.h"
 #include "supervisor/workers/handover.h"
@@ -374,6 +375,7 @@ supervisor_run(struct supervisor *supervisor)
 		    !supervisor_delay_stop(supervisor) &&
 		    advance_stop(supervisor))
 			break;
+		status_file_update(supervisor);
 		turn(supervisor, timeout_ms);
 	}
 	if (supervisor->reexec->next >= 0) {

@@ -3,6 +3,7 @@
 #define COMMON_CODEC_JSON_FIELD_H
 
 #include <stdbool.h>
+#include <string.h>
 
 #include <jansson.h>
 
@@ -24,6 +25,12 @@ static inline bool
 field_is_true(const json_t *object, const char *name)
 {
 	return json_is_true(json_object_get(object, name));
+}
+
+static inline bool
+field_is(const json_t *object, const char *name, const char *text)
+{
+	return strcmp(field_text(object, name), text) == 0;
 }
 
 #endif

@@ -313,3 +313,18 @@ rights_info(const struct user *user)
 {
 	return may_run(user, "info") ? ACCESS_GRANTED : ACCESS_NO_COMMAND;
 }
+
+enum access
+rights_inspect(const struct user *user)
+{
+	return may_run(user, "info") ? ACCESS_GRANTED : ACCESS_NO_COMMAND;
+}
+
+enum access
+rights_list_indexes(const struct user *user, unsigned database)
+{
+	if (!may_run(user, "ft._list"))
+		return ACCESS_NO_COMMAND;
+	return user_may_select(user, database) ? ACCESS_GRANTED
+					       : ACCESS_NO_DATABASE;
+}

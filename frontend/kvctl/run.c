@@ -7,6 +7,7 @@
 #include "common/revision/revision.h"
 #include "config/value.h"
 #include "frontend/kvctl/cli/arguments.h"
+#include "frontend/kvctl/connect/ignored_endpoint.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/verbs.h"
 
@@ -133,9 +134,33 @@ prepare(struct kvctl *kvctl)
 	return EXIT_DONE;
 }
 
+/* These verbs ask another node only with an explicit --endpoint. */
+static bool
+is_local_by_default(const struct verb *verb)
+{
+	return verb->run == kvctl_status || verb->run == kvctl_cluster_status ||
+	    verb->run == kvctl_worker_list || verb->run == kvctl_index_list;
+}
+
+static bool
+operates_on_this_host(const struct kvctl *kvctl)
+{
+	const struct verb *verb = kvctl->verb;
+
+	if (is_local_by_default(verb))
+		return !arguments_has(kvctl->arguments, OPTION_ENDPOINT);
+	/* A warning would garble the line that the shell completes. */
+	return verb_has_option(verb, OPTION_DATA_DIR) &&
+	    !verb_has_option(verb, OPTION_ENDPOINT) &&
+	    verb->run != kvctl_completion;
+}
+
 static enum exit_code
 check_options(const struct kvctl *kvctl)
 {
+	static const enum option of_login[] = {OPTION_USER, OPTION_SECRET_FILE,
+	    OPTION_TLS, OPTION_TLS_AUTHORITY, OPTION_TLS_CERTIFICATE,
+	    OPTION_TLS_KEY, OPTION_COUNT};
 	const struct arguments *arguments = kvctl->arguments;
 	const struct verb *verb = kvctl->verb;
 	enum option foreign = foreign_option(arguments, verb);
@@ -166,7 +191,9 @@ check_options(const struct kvctl *kvctl)
 		return kvctl_say(EXIT_MISUSED,
 		    "--endpoint and --data-dir are mutually exclusive; see "
 		    "kvctl --help");
-	return EXIT_DONE;
+	return is_local_by_default(verb) && operates_on_this_host(kvctl)
+	    ? kvctl_exclude(kvctl, of_login, "needs --endpoint")
+	    : EXIT_DONE;
 }
 
 /* Redis puts the TTL after the value: SET KEY VALUE EX 60. */
@@ -243,6 +270,8 @@ run(struct arguments *arguments)
 	code = prepare(&kvctl);
 	if (code == EXIT_DONE)
 		code = take_keys(&kvctl);
+	if (code == EXIT_DONE && operates_on_this_host(&kvctl))
+		ignored_endpoint_warn(&kvctl);
 	if (code == EXIT_DONE)
 		code = verb->run(&kvctl);
 	node_client_close(node);

@@ -6,6 +6,7 @@ $(call library,frontend/redis,\
     admin/resp_config.c admin/resp_config_store.c \
     admin/resp_info.c admin/resp_largest.c \
     admin/resp_latency.c admin/resp_latency_histogram.c admin/resp_monitor.c \
+    admin/resp_status.c admin/status_request.c \
     admin/resp_save.c admin/save_request.c \
     admin/file_reply.c admin/resp_launcher.c admin/resp_sync.c \
     admin/resp_server_admin.c admin/resp_slowlog.c \
@@ -72,7 +73,7 @@ $(call library,frontend/redis,\
     server/resp_server_stats.c server/slowlog.c server/tuning.c \
     tracking/invalidation_targets.c tracking/resp_tracking.c tracking/tracked_keys.c \
     tracking/tracker.c tracking/tracker_handover.c,\
-    common/revision frontend/core frontend/redis/protocol frontend/redis/search frontend/redis/table,-ljansson)
+    common/revision frontend/core frontend/redis/protocol frontend/redis/search frontend/redis/table frontend/status,-ljansson)
 $(call unit_tests,frontend/redis,\
     blocking/test_wait_table blocking/test_wait_turns \
     cluster/test_cluster_map cluster/test_cluster_replies \

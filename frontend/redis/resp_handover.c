@@ -6,7 +6,7 @@
  *   of a single request  parser task deferred is_in_multi is_sent ahead stat
  *                        spent_ns is_replying question cursor_write
  *                        prefix_delete scripts waited will_wait barrier save
- *                        query catalog_commit bridge
+ *                        query catalog_commit bridge status
  *   by their modules     feed subscriber waiter blocked_ms tracker
  *                        is_redirect_target owes_all
  * Not passed, of struct resp_session:

@@ -42,6 +42,7 @@
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/tracking/tracker.h"
 #include "frontend/redis/admin/save_request.h"
+#include "frontend/redis/admin/status_request.h"
 #include "frontend/redis/blocking/waiters.h"
 #include "frontend/write_client/write_client.h"
 
@@ -90,6 +91,7 @@ resp_close(void *state)
 	cursor_writer_forget(resp);
 	prefix_delete_close(resp->prefix_delete);
 	save_request_close(resp->save);
+	status_request_close(resp->status);
 	indexer_query_close(resp->query);
 	catalog_commit_close(resp->catalog_commit);
 	bus_question_close(resp->feed);
@@ -159,6 +161,8 @@ release_command_state(struct resp *resp)
 	resp->question = NULL;
 	save_request_close(resp->save);
 	resp->save = NULL;
+	status_request_close(resp->status);
+	resp->status = NULL;
 	indexer_query_close(resp->query);
 	resp->query = NULL;
 	cursor_writer_forget(resp);

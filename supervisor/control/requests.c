@@ -235,6 +235,12 @@ found(struct supervisor *supervisor, struct buffer *answer)
 }
 
 void
+requests_append_status(struct supervisor *supervisor, struct buffer *out)
+{
+	answer_status(supervisor, state_name(supervisor), out);
+}
+
+void
 requests_answer(
     void *context, const char *line, int *client, struct buffer *answer)
 {
@@ -243,7 +249,7 @@ requests_answer(
 	char text[400];
 
 	if (strcmp(line, "status") == 0) {
-		answer_status(supervisor, state_name(supervisor), answer);
+		requests_append_status(supervisor, answer);
 	} else if (strcmp(line, "worker list") == 0) {
 		buffer_printf(answer, "{\"ok\":true");
 		append_workers(answer, supervisor);

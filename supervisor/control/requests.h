@@ -13,6 +13,9 @@ struct supervisor;
 void requests_answer(
     void *context, const char *line, int *client, struct buffer *answer);
 
+/* Appends the reply to "status". */
+void requests_append_status(struct supervisor *supervisor, struct buffer *out);
+
 /* Sends a worker the replies to "status" and "reload dry", as one object. */
 void
 requests_answer_worker(struct supervisor *supervisor, struct child *asking);

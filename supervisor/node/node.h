@@ -48,6 +48,8 @@ struct supervisor {
 	struct file_copies file_copies;
 	bool is_file_refused[CONFIG_KEY_COUNT]; /* as last logged */
 	bool are_refusals_written; /* to the runtime directory */
+	uint64_t status_written_ms; /* to the runtime directory; 0: never */
+	uint64_t status_digest; /* of the states at that time */
 	enum supervisor_state state;
 	struct reexec *reexec; /* the program before this one, and after it */
 	struct log_relay log;

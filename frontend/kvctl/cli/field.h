@@ -26,10 +26,4 @@ field_parse(struct slice text)
 	return NULL;
 }
 
-static inline bool
-field_is(const json_t *object, const char *name, const char *text)
-{
-	return strcmp(field_text(object, name), text) == 0;
-}
-
 #endif

@@ -7,6 +7,7 @@
 #include "frontend/kvctl/cli/amount_text.h"
 #include "frontend/kvctl/cluster/cluster.h"
 #include "frontend/kvctl/cli/field.h"
+#include "frontend/status/cluster_voters.h"
 
 /* A busy disk may keep silent for less than that. */
 #define DISK_WAIT_MS 1000
@@ -14,43 +15,10 @@
 /* Time enough for a person to renew a certificate. */
 #define CERTIFICATE_LEFT_S (7 * 86400)
 
-struct voters {
-	size_t count;
-	size_t up;
-	size_t with_room; /* of those that are up: on their disks */
-	size_t majority;
-	size_t needed; /* to have a write: the majority, or more if so set */
-};
-
 static bool
 has_members_file(const json_t *status)
 {
 	return json_object_get(status, "listed") != NULL;
-}
-
-static struct voters
-count_voters(const json_t *status)
-{
-	const json_t *members = json_object_get(status, "members");
-	struct voters voters = {0};
-	const json_t *member;
-	size_t i;
-
-	json_array_foreach(members, i, member)
-	{
-		if (!field_is(member, "role", "voter"))
-			continue;
-		voters.count++;
-		voters.up += field_is_true(member, "up");
-		voters.with_room += field_is_true(member, "up") &&
-		    !field_is(member, "space", "soft") &&
-		    !field_is(member, "space", "hard");
-	}
-	voters.majority = voters.count / 2 + 1;
-	voters.needed = (size_t)field_number(status, "quorum_size");
-	if (voters.needed < voters.majority)
-		voters.needed = voters.majority;
-	return voters;
 }
 
 static void
@@ -78,7 +46,7 @@ void
 cluster_advise_on_quorum_size(const json_t *status, struct buffer *out)
 {
 	size_t size = (size_t)field_number(status, "configured_quorum_size");
-	size_t count = count_voters(status).count;
+	size_t count = cluster_count_voters(status).count;
 
 	if (count < size && field_is(status, "write_refusal", ""))
 		buffer_printf(out,
@@ -425,7 +393,7 @@ void
 cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 {
 	const json_t *members = json_object_get(status, "members");
-	struct voters voters = count_voters(status);
+	struct voters voters = cluster_count_voters(status);
 
 	if (field_is_true(status, "removed")) {
 		buffer_printf(out,
@@ -477,15 +445,4 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 		    "node\n",
 		    field_text(status, "node"));
 	advise_on_peers(status, out);
-}
-
-bool
-cluster_takes_writes(const json_t *status)
-{
-	struct voters voters = count_voters(status);
-
-	return !field_is_true(status, "removed") &&
-	    !field_is(status, "leader", "") &&
-	    field_is(status, "write_refusal", "") &&
-	    voters.with_room >= voters.needed;
 }

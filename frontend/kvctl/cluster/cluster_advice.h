@@ -33,12 +33,6 @@ bool
 cluster_is_refused(const json_t *status, const json_t *member, long long now_s);
 
 /*
- * Whether the cluster would take a write now: there is a leader, and nodes that
- * are up and have room on their disks are enough to agree.
- */
-bool cluster_takes_writes(const json_t *status);
-
-/*
  * Returns true if `name` is among the first `count` names, in sorted order, of
  * the members file.
  */

@@ -16,6 +16,8 @@
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/connect/sink.h"
 #include "frontend/kvctl/connect/crash_report.h"
+#include "frontend/kvctl/connect/remote_facts.h"
+#include "frontend/status/cluster_voters.h"
 #include "frontend/kvctl/shard/local_shard.h"
 #include "replicator/bootstrap/own_data.h"
 
@@ -131,26 +133,55 @@ print_status(const json_t *status)
 	buffer_deinit(&advice);
 }
 
-enum exit_code
-kvctl_cluster_status(const struct kvctl *kvctl)
+/* Gets the members `cluster` and `crash_loop` from the node on this host. */
+static enum exit_code
+ask_local_facts(const struct kvctl *kvctl, json_t **out)
 {
 	struct error err;
 	json_t *status = cluster_ask_status(kvctl, &err);
 	struct crash_record crash;
-	enum exit_code code;
 
 	if (status == NULL)
 		return kvctl_fail(&err);
+	*out = json_pack("{s:o, s:s}", "cluster", status, "crash_loop",
+	    crash_report_find(kvctl, &crash) ? crash.report : "");
+	return EXIT_DONE;
+}
+
+static enum exit_code
+report_cluster(const struct kvctl *kvctl, const json_t *facts)
+{
+	json_t *status = json_object_get(facts, "cluster");
+	enum exit_code code;
+
+	if (status == NULL)
+		return kvctl_say(field_is_true(facts, "cluster_silent")
+			? EXIT_UNREACHABLE
+			: EXIT_REFUSED,
+		    "%s", field_text(facts, "cluster_error"));
 	code = cluster_takes_writes(status) ? EXIT_DONE : EXIT_REFUSED;
 	/* Raft stays healthy even if all stores die at an entry. */
-	if (crash_report_find(kvctl, &crash))
-		code = kvctl_say(EXIT_REFUSED, "%s", crash.report);
-	if (kvctl->is_json) {
-		output_json(status);
-		return code;
-	}
-	print_status(status);
-	json_decref(status);
+	if (!field_is(facts, "crash_loop", ""))
+		code = kvctl_say(
+		    EXIT_REFUSED, "%s", field_text(facts, "crash_loop"));
+	if (kvctl->is_json)
+		output_json(json_incref(status));
+	else
+		print_status(status);
+	return code;
+}
+
+enum exit_code
+kvctl_cluster_status(const struct kvctl *kvctl)
+{
+	json_t *facts = NULL;
+	enum exit_code code = remote_facts_are_wanted(kvctl)
+	    ? remote_facts_ask(kvctl, &facts)
+	    : ask_local_facts(kvctl, &facts);
+
+	if (code == EXIT_DONE)
+		code = report_cluster(kvctl, facts);
+	json_decref(facts);
 	return code;
 }
 

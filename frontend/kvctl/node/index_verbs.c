@@ -1,39 +1,10 @@
-#include "frontend/kvctl/node/index_verbs.h"
-
+/* kvctl index list. */
 #include "common/ipc/index_status.h"
 #include "frontend/kvctl/cli/field.h"
-#include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
-#include "frontend/kvctl/connect/control.h"
-
-static bool
-read_report(const json_t *status, const char *name, struct buffer *out)
-{
-	const json_t *worker;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "workers"), i, worker)
-	{
-		if (field_is(worker, "role", "indexer") &&
-		    field_is(worker, "state", "ready"))
-			return index_status_read(
-			    field_text(status, "runtime_dir"), name, out);
-	}
-	return false;
-}
-
-void
-index_add_warning(const json_t *status, json_t *warnings)
-{
-	struct buffer text = {0};
-
-	if (!read_report(status, INDEX_STATUS_PROBLEM, &text))
-		buffer_printf(&text, INDEX_STATUS_UNKNOWN);
-	if (text.end > 0)
-		json_array_append_new(
-		    warnings, json_stringn((char *)text.data, text.end));
-	buffer_deinit(&text);
-}
+#include "frontend/kvctl/connect/remote_facts.h"
+#include "frontend/kvctl/node/facts_source.h"
+#include "frontend/status/node_facts.h"
 
 static void
 print_indexes(const json_t *list)
@@ -62,18 +33,17 @@ print_indexes(const json_t *list)
 enum exit_code
 kvctl_index_list(const struct kvctl *kvctl)
 {
-	struct buffer text = {0};
-	struct error err;
-	json_t *list = NULL;
-	json_t *status;
+	json_t *facts;
+	enum exit_code code = facts_source_ask_server(kvctl, &facts);
 	bool is_ready;
+	json_t *list;
 
-	if (control_ask(kvctl, "status", &status, &err) != STATUS_OK)
-		return kvctl_fail(&err);
-	if (read_report(status, INDEX_STATUS_LIST, &text))
-		list = json_loadb((char *)text.data, text.end, 0, NULL);
-	buffer_deinit(&text);
-	json_decref(status);
+	if (code != EXIT_DONE)
+		return code;
+	if (!remote_facts_are_wanted(kvctl))
+		node_facts_add_indexes(facts);
+	list = json_incref(json_object_get(facts, "indexes"));
+	json_decref(facts);
 	if (list == NULL)
 		return kvctl_say(
 		    EXIT_REFUSED, INDEX_STATUS_UNKNOWN "; see kvctl status");

@@ -4,13 +4,9 @@
 
 #include <jansson.h>
 
-#include "common/base/failure_timeout.h"
 #include "common/base/version.h"
-#include "common/os/clock.h"
-#include "common/store/backup_status.h"
 #include "frontend/kvctl/cli/amount_text.h"
 #include "frontend/kvctl/cli/arguments.h"
-#include "frontend/kvctl/cluster/cluster.h"
 #include "frontend/kvctl/cluster/cluster_advice.h"
 #include "frontend/kvctl/connect/control.h"
 #include "frontend/kvctl/node/backup_claim.h"
@@ -18,14 +14,14 @@
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
-#include "frontend/kvctl/connect/sink.h"
 #include "frontend/kvctl/cli/time_text.h"
 #include "frontend/kvctl/connect/crash_report.h"
-#include "frontend/kvctl/node/index_verbs.h"
+#include "frontend/kvctl/connect/remote_facts.h"
+#include "frontend/kvctl/node/facts_source.h"
 #include "frontend/kvctl/node/limit_verbs.h"
 #include "frontend/kvctl/node/refused_files.h"
+#include "frontend/status/node_facts.h"
 
-#define STORE_TIMEOUT_MS failure_timeout(SILENCE_OF_WORKER, 2000)
 /* Former workers may take their time to end, and new ones to start. */
 #define RELOAD_TIMEOUT_MS 120000
 
@@ -81,173 +77,89 @@ print_workers(const json_t *answer)
 	}
 }
 
-/* How writes are taken; all but the last two are words of `storaged`. */
-static const struct {
-	const char *word;
-	const char *text;
-	bool are_taken;
-} writes[] = {
-    {"taken", "taken", true},
-    {"delayed", "taken, but throttled so that compaction keeps up", true},
-    {"deletes_only",
-	"NOT TAKEN except deletes: low disk space; free some space, or delete "
-	"keys",
-	false},
-    {"refused", "NOT TAKEN: low disk space or memory, or compaction is behind",
-	false},
-    {"down", "NOT TAKEN: storaged is recovering or stopping", false},
-    {"silent", "NOT TAKEN: storaged does not respond", false},
-    {"no_quorum", "NOT TAKEN by the cluster: see kvctl cluster status", false},
-};
-#define WRITES (sizeof(writes) / sizeof(writes[0]))
-
-/*
- * Adds what `storaged` says of the store, where it answers; returns how it
- * takes writes, "" where that is not known.
- */
-static const char *
-ask_store(const struct kvctl *kvctl, json_t *answer)
-{
-	struct error err;
-	json_t *store;
-
-	if (sink_ask(kvctl, STORE_TIMEOUT_MS, IPC_STATUS, SLICE_EMPTY, &store,
-		&err) != STATUS_OK)
-		return err.code == STATUS_UNKNOWN ? "silent" : "";
-	if (store == NULL)
-		return "";
-	json_object_set_new(answer, "store", store);
-	return field_text(store, "writes");
-}
-
-static bool
-has_worker(const json_t *answer, const char *role)
-{
-	const json_t *worker;
-	size_t i;
-
-	json_array_foreach(json_object_get(answer, "workers"), i, worker)
-	{
-		if (field_is(worker, "role", role))
-			return true;
-	}
-	return false;
-}
-
 static void
-look_at_backups(json_t *answer)
+add_archive(json_t *status, const json_t *archive)
 {
-	uint64_t now_ms = clock_wall_ms(&clock_system);
-	struct backup_target_list targets;
-	struct archive_state state;
-	struct buffer text = {0};
 	char time[TIME_TEXT_BYTES];
-	uint64_t checked_s;
 
-	backup_status_read(field_text(answer, "data_dir"), &targets, &state);
-	backup_status_append_targets(&text, &targets, now_ms / 1000);
-	json_object_set_new(answer, "backup_targets",
-	    json_loadb((const char *)text.data, text.end, 0, NULL));
-	buffer_deinit(&text);
-	checked_s = backup_status_archive_checked_s(&targets);
-	backup_target_list_deinit(&targets);
-	if (!has_worker(answer, "archiver"))
-		return;
-	time_text_format(archive_state_complete_s(&state) * 1000, time);
-	json_object_set_new(answer, "archive",
+	time_text_format(
+	    (uint64_t)field_number(archive, "complete_s") * 1000, time);
+	json_object_set_new(status, "archive",
 	    json_pack("{s:s, s:b, s:I, s:s}", "complete_to", time, "uploaded",
-		state.uploaded_s > 0, "checked_s", (json_int_t)checked_s,
-		"trouble", archive_state_trouble(&state, now_ms)));
+		field_is_true(archive, "uploaded"), "checked_s",
+		(json_int_t)field_number(archive, "checked_s"), "trouble",
+		field_text(archive, "trouble")));
 }
 
-/* Returns NULL if the replicator does not reply. */
-static json_t *
-read_cluster_status(const struct kvctl *kvctl)
-{
-	struct kvctl brief = *kvctl;
-	struct error ignored;
-
-	brief.timeout_ms = STORE_TIMEOUT_MS;
-	return cluster_ask_status(&brief, &ignored);
-}
-
-/* Adds a warning or a refusal if there are fewer voters than quorum_size. */
 static void
-look_at_quorum(json_t *answer, const json_t *cluster)
+add_warnings(json_t *status, const json_t *facts)
 {
-	const json_t *sink =
-	    cluster != NULL ? cluster : json_object_get(answer, "store");
-	const char *refusal = field_text(sink, "write_refusal");
+	const json_t *cluster = node_facts_need_cluster(facts)
+	    ? json_object_get(facts, "cluster")
+	    : NULL;
+	const char *refusal = node_facts_write_refusal(facts);
+	json_t *warnings = limit_warnings(
+	    json_object_get(json_object_get(facts, "store"), "databases"),
+	    cluster);
 	struct buffer line = {0};
 
+	refused_files_add_warnings(status, warnings);
+	if (!field_is(facts, "index_problem", ""))
+		json_array_append(
+		    warnings, json_object_get(facts, "index_problem"));
+	json_object_set_new(status, "warnings", warnings);
 	if (refusal[0] != '\0')
-		json_object_set_new(answer, "write_refusal",
+		json_object_set_new(status, "write_refusal",
 		    json_sprintf("NOT TAKEN: %s", refusal));
 	cluster_advise_on_quorum_size(cluster, &line);
 	if (buffer_size(&line) > 0)
-		json_object_set_new(answer, "quorum_warning",
+		json_object_set_new(status, "quorum_warning",
 		    json_stringn(
 			(const char *)line.data, buffer_size(&line) - 1));
 	buffer_deinit(&line);
 }
 
-/* Describes the result of look_closer(); the text is borrowed from `answer`. */
-static const char *
-describe_writes(const json_t *answer, size_t which)
+/* Extends the supervisor's status by the other facts, and returns it. */
+static json_t *
+extend_status(const json_t *facts)
 {
-	if (!field_is(answer, "write_refusal", ""))
-		return field_text(answer, "write_refusal");
-	return which < WRITES ? writes[which].text : "";
+	static const char *const copied[] = {
+	    "store", "backup_targets", "writes", "state", "crash_loop"};
+	const json_t *archive = json_object_get(facts, "archive");
+	json_t *status = json_object_get(facts, "server");
+
+	/* Nothing is set for a missing member. */
+	for (size_t i = 0; i < sizeof(copied) / sizeof(copied[0]); i++)
+		json_object_set(
+		    status, copied[i], json_object_get(facts, copied[i]));
+	if (archive != NULL)
+		add_archive(status, archive);
+	add_warnings(status, facts);
+	return status;
 }
 
-/*
- * Adds the store, and how writes are taken: who is up and refuses them is not
- * ready. The number of that in `writes`; WRITES: it is not known.
- */
-static size_t
-look_closer(const struct kvctl *kvctl, json_t *answer)
+/* The text is borrowed from the extended status. */
+static const char *
+describe_writes(const json_t *facts)
 {
-	const char *word = ask_store(kvctl, answer);
-	json_t *cluster = NULL;
-	size_t which = 0;
+	const json_t *status = json_object_get(facts, "server");
 
-	look_at_backups(answer);
-	while (which < WRITES && strcmp(writes[which].word, word) != 0)
-		which++;
-	if (has_worker(answer, "replicator") &&
-	    !field_is_true(json_object_get(answer, "store"), "standalone") &&
-	    (which == WRITES || writes[which].are_taken)) {
-		cluster = read_cluster_status(kvctl);
-		if (cluster == NULL || !cluster_takes_writes(cluster))
-			which = WRITES - 1;
-	}
-	json_object_set_new(answer, "warnings",
-	    limit_warnings(
-		json_object_get(json_object_get(answer, "store"), "databases"),
-		cluster));
-	refused_files_add_warnings(answer, json_object_get(answer, "warnings"));
-	look_at_quorum(answer, cluster);
-	if (!field_is(answer, "write_refusal", ""))
-		which = WRITES - 1;
-	json_decref(cluster);
-	if (has_worker(answer, "indexer"))
-		index_add_warning(answer, json_object_get(answer, "warnings"));
-	if (which == WRITES)
-		return which;
-	json_object_set_new(answer, "writes", json_string(writes[which].word));
-	if (!writes[which].are_taken && field_is(answer, "state", "ready"))
-		json_object_set_new(answer, "state", json_string("degraded"));
-	return which;
+	return field_is(status, "write_refusal", "")
+	    ? node_facts_describe_writes(facts)
+	    : field_text(status, "write_refusal");
 }
 
 const char *
 kvctl_node_trouble(const struct kvctl *kvctl, json_t *status)
 {
-	size_t which = look_closer(kvctl, status);
+	json_t *facts = json_pack("{s:O}", "server", status);
+	const char *trouble;
 
-	return which < WRITES && !writes[which].are_taken
-	    ? describe_writes(status, which)
-	    : "";
+	facts_source_complete(kvctl, facts);
+	(void)extend_status(facts);
+	trouble = node_facts_refuse_writes(facts) ? describe_writes(facts) : "";
+	json_decref(facts);
+	return trouble;
 }
 
 static void
@@ -391,44 +303,47 @@ print_status(const json_t *answer, const char *writes_text)
 enum exit_code
 kvctl_status(const struct kvctl *kvctl)
 {
-	json_t *answer;
-	enum exit_code code = ask(kvctl, "status", &answer);
+	bool is_local = !remote_facts_are_wanted(kvctl);
+	json_t *facts;
+	enum exit_code code = facts_source_ask_server(kvctl, &facts);
 	struct crash_record crash;
-	bool is_looping = crash_report_find(kvctl, &crash);
-	size_t which;
+	bool is_looping = is_local && crash_report_find(kvctl, &crash);
+	json_t *status;
 
 	if (code != EXIT_DONE)
 		return is_looping ? kvctl_say(code, "%s", crash.report) : code;
-	which = look_closer(kvctl, answer);
 	if (is_looping)
 		json_object_set_new(
-		    answer, "crash_loop", json_string(crash.report));
-	/* A member's storaged is ready until the log reaches the batch. */
-	if (is_looping && field_is(answer, "state", "ready"))
-		json_object_set_new(answer, "state", json_string("degraded"));
-	if (!field_is(answer, "state", "ready"))
+		    facts, "crash_loop", json_string(crash.report));
+	if (is_local)
+		facts_source_complete(kvctl, facts);
+	status = extend_status(facts);
+	if (!field_is(status, "state", "ready"))
 		code = EXIT_REFUSED;
-	if (kvctl->is_json) {
-		print_json(answer);
-		return code;
-	}
-	print_status(answer, describe_writes(answer, which));
-	json_decref(answer);
+	if (kvctl->is_json)
+		output_json(json_incref(status));
+	else
+		print_status(status, describe_writes(facts));
+	json_decref(facts);
 	return code;
 }
 
 enum exit_code
 kvctl_worker_list(const struct kvctl *kvctl)
 {
-	json_t *answer;
-	enum exit_code code = ask(kvctl, "worker list", &answer);
+	json_t *facts;
+	enum exit_code code = facts_source_ask_server(kvctl, &facts);
+	const json_t *server;
 
-	if (code == EXIT_DONE && kvctl->is_json) {
-		print_json(answer);
-	} else if (code == EXIT_DONE) {
-		print_workers(answer);
-		json_decref(answer);
-	}
+	if (code != EXIT_DONE)
+		return code;
+	server = json_object_get(facts, "server");
+	if (kvctl->is_json)
+		output_json(json_pack(
+		    "{s:O*}", "workers", json_object_get(server, "workers")));
+	else
+		print_workers(server);
+	json_decref(facts);
 	return code;
 }
 
@@ -464,7 +379,7 @@ kvctl_irreversible_step(const struct kvctl *kvctl)
 
 	if (control_ask(kvctl, "status", &status, &ignored) != STATUS_OK)
 		return NULL;
-	(void)ask_store(kvctl, status);
+	facts_source_add_store(kvctl, status);
 	store = json_object_get(status, "store");
 	if (!field_is(status, "version", KVSTORE_VERSION) &&
 	    field_number(store, "apply_version") < 2)

@@ -81,8 +81,11 @@ enum resp_flag {
 /* A short request can give a key a long value. */
 #define CMD_ENLARGES CMD_BIT(44)
 
+/* The permission for INFO decides, so monitoring users need no new rule. */
+#define CMD_AS_INFO CMD_BIT(45)
+
 /* The number of unused flags, which are the highest. resp_table.c checks it. */
-#define CMD_FREE_FLAGS 19
+#define CMD_FREE_FLAGS 18
 
 /* Commands that code outside their handlers must recognize. */
 enum resp_kind {

@@ -72,6 +72,7 @@ struct resp_server {
 	uint64_t save_refused_ms;
 	uint64_t rewrite_refused_ms;
 	struct tuning tuning;
+	unsigned status_request_count; /* of clients that wait in KV.STATUS */
 	/* For the FT commands: */
 	struct indexer_link *indexer;
 	struct catalog_counts *catalog_counts;

@@ -113,6 +113,7 @@ struct resp {
 	bool owes_all; /* there was no room to tell what is stale */
 	TAILQ_ENTRY(resp) target_link;
 	struct save_request *save; /* for which the command waits */
+	struct status_request *status; /* likewise */
 	struct indexer_query *query; /* likewise */
 	struct catalog_commit *catalog_commit; /* a running FT.CREATE, say */
 	struct resp_bridge bridge;

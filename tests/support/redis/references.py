@@ -50,6 +50,8 @@ ROWS = [
     ("sentinel", ANY, ()),
     # Only kvstore has these: tests/system/redis/test_prefix_commands.
     ("kv.list kv.delprefix", ANY, ()),
+    # Likewise: tests/system/kvctl/test_remote_status.
+    ("kv.status", ANY, ()),
     # No packaged server has the JSON module: tests/system/json.
     ("json.*", ANY, ()),
     # Nor a current search module: tests/system/search.

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "frontend/kvctl/cluster/cluster_advice.h"
+#include "frontend/status/cluster_voters.h"
 #include "tests/support/suite.h"
 
 #define NOW_S 1700000000
