@@ -52,7 +52,8 @@ MODULES := common/base common/revision common/executor common/log \
     frontend/client/library frontend/status frontend/kvctl/s3 \
     frontend/search/schema frontend/workers/exporter frontend/http \
     frontend/binary frontend/redis/protocol frontend/search/transfer \
-    frontend/redis/table frontend/redis/search frontend/redis \
+    frontend/search/request \
+    frontend/redis/table frontend/redis/search frontend/redis frontend/redis/http \
     frontend/redis/search/http frontend/workers/script/lua frontend/workers/script \
     frontend/workers/saver frontend/workers/sharder \
     frontend/search frontend/workers/indexer \

@@ -366,6 +366,7 @@ verb_of(unsigned method)
 	    [HTTP_VERB_DELETE] = HTTP_DELETE,
 	    [HTTP_VERB_POST] = HTTP_POST,
 	    [HTTP_VERB_OPTIONS] = HTTP_OPTIONS,
+	    [HTTP_VERB_PATCH] = HTTP_PATCH,
 	};
 	unsigned verb = 0;
 
@@ -388,11 +389,13 @@ head_take(struct http_assembler *assembler)
 	request->is_old = parser->http_minor == 0;
 	request->target = slice_of(
 	    assembler->base + assembler->target.start, assembler->target.size);
-	for (unsigned i = 0; i < HTTP_FIELD_COUNT; i++)
-		if ((assembler->seen & 1u << i) != 0)
-			fields[i] = text_trim(slice_of(
-			    assembler->base + assembler->fields[i].start,
-			    assembler->fields[i].size));
+	for (unsigned rest = assembler->seen; rest != 0; rest &= rest - 1) {
+		int field = __builtin_ctz(rest);
+		struct span span = assembler->fields[field];
+
+		fields[field] = text_trim(
+		    slice_of(assembler->base + span.start, span.size));
+	}
 	if (parser->http_major != 1)
 		return http_problem_set(
 		    problem, 505, "the version must be HTTP/1.1 or HTTP/1.0");
@@ -431,6 +434,7 @@ body_limit_set(struct http_assembler *assembler)
 
 	switch (assembler->request.verb) {
 	case HTTP_VERB_PUT:
+	case HTTP_VERB_PATCH:
 		*max = limits->value_bytes_max;
 		if (!http_request_is_raw(&assembler->request))
 			*max = *max * HTTP_JSON_FACTOR + HTTP_JSON_EXTRA_BYTES;

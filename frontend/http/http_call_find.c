@@ -1,4 +1,5 @@
 /* Parses a request's target, method and body, before the request runs. */
+#include "common/base/text.h"
 #include "common/base/word.h"
 #include "frontend/core/session/session.h"
 #include "frontend/http/http_browse.h"
@@ -7,6 +8,7 @@
 #include "frontend/http/http_consistency.h"
 #include "frontend/http/http_edit.h"
 #include "frontend/http/http_list.h"
+#include "frontend/http/http_page.h"
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_trace.h"
 #include "frontend/http/http_value.h"
@@ -14,7 +16,7 @@
 
 /* Beside OPTIONS, which all targets have. */
 static const char *const methods[HTTP_RESOURCE_COUNT] = {
-    [HTTP_RESOURCE_KEY] = "GET, HEAD, PUT, DELETE",
+    [HTTP_RESOURCE_KEY] = "GET, HEAD, PUT, DELETE, PATCH",
     [HTTP_RESOURCE_KEYS] = "GET, HEAD, DELETE",
     [HTTP_RESOURCE_BATCH] = "POST",
     [HTTP_RESOURCE_WATCH] = "GET",
@@ -27,10 +29,22 @@ static const char *const methods[HTTP_RESOURCE_COUNT] = {
     [HTTP_RESOURCE_BRIDGED] = "POST",
 };
 
+static bool
+is_query(const struct http_target *target)
+{
+	return target->resource == HTTP_RESOURCE_BROWSE &&
+	    http_page_route_of(target->key) == HTTP_PAGE_QUERY;
+}
+
 const char *
 http_call_methods(const struct http_call *call)
 {
-	return methods[call->target.resource];
+	const struct http_target *target = &call->target;
+
+	if (target->resource == HTTP_RESOURCE_BRIDGED &&
+	    target->route == HTTP_BRIDGED_INDEX)
+		return "GET, HEAD, PUT, DELETE";
+	return is_query(target) ? "GET, HEAD, POST" : methods[target->resource];
 }
 
 static bool
@@ -121,9 +135,105 @@ find_write(struct http_call *call)
 		call->target.field, &tools->arena, command, &call->problem);
 }
 
+/*
+ * The TCP worker waits for the store, applies the client's limits, and counts
+ * the commands. This worker reads only the definition of a query's index, and
+ * the shard of the other databases.
+ */
+static bool
+prepare_bridged(struct http_call *call, struct request *request,
+    enum http_bridged_route route)
+{
+	call->target.resource = HTTP_RESOURCE_BRIDGED;
+	call->target.route = route;
+	request->class = route == HTTP_BRIDGED_QUERY ||
+		(call->target.database != 0 && call->session->front->is_sharded)
+	    ? REQUEST_READ
+	    : REQUEST_LOCAL;
+	request->operation = METRIC_OPERATION_OTHER;
+	return is_read(call->http) || (check_origin(call) && check_body(call));
+}
+
+static bool
+is_read_put_or_delete(const struct http_request *http)
+{
+	return is_read(http) || http->verb == HTTP_VERB_PUT ||
+	    http->verb == HTTP_VERB_DELETE;
+}
+
+static bool
+find_bridged(struct http_call *call, struct request *request,
+    enum http_bridged_route route)
+{
+	if (route == HTTP_BRIDGED_INDEX ? !is_read_put_or_delete(call->http)
+					: call->http->verb != HTTP_VERB_POST)
+		return refuse_method(call);
+	return prepare_bridged(call, request, route) &&
+	    take_consistency(call, request);
+}
+
+struct document_query {
+	struct slice *path;
+	enum consistency *consistency;
+};
+
+static bool
+parse_document_parameter(void *context, const struct http_parameter *parameter,
+    struct http_problem *problem)
+{
+	struct document_query *query = context;
+
+	if (slice_is_word(parameter->name, "consistency"))
+		return http_consistency_parse(
+		    parameter->value, query->consistency, problem);
+	if (!slice_is_word(parameter->name, "path"))
+		return http_problem_set_field(problem, 400, "query",
+		    "the parameters of this request are path and consistency");
+	*query->path = parameter->value;
+	return parameter->value.size > 0 ||
+	    http_problem_set_field(
+		problem, 400, "path", "the path is empty; the root is $");
+}
+
+static __attribute__((noinline)) bool
+find_document(struct http_call *call, struct request *request)
+{
+	struct document_query query = {
+	    &call->target.path, &request->consistency};
+	bool is_patch = call->http->verb == HTTP_VERB_PATCH;
+
+	if (!is_patch && !is_read_put_or_delete(call->http))
+		return refuse_method(call);
+	if (is_patch && !http_request_is_merge_patch(call->http))
+		return http_problem_set_field(&call->problem, 415,
+		    "Content-Type", "PATCH takes application/merge-patch+json");
+	if (call->target.field.data != NULL)
+		return http_problem_set_field(&call->problem, 400, "field",
+		    "a JSON document has paths, and no fields");
+	call->target.path = slice_of_string("$");
+	return prepare_bridged(call, request, HTTP_BRIDGED_DOCUMENT) &&
+	    http_query_take(call->target.query, &call->tools->scratch,
+		parse_document_parameter, &query, &call->problem);
+}
+
+static bool
+has_path(struct slice query)
+{
+	struct slice pair;
+
+	while (UNLIKELY(query.size > 0)) {
+		(void)text_cut(&query, '&', &pair);
+		if (text_take(&pair, "path="))
+			return true;
+	}
+	return false;
+}
+
 static bool
 find_key(struct http_call *call, struct request *request)
 {
+	if (has_path(call->target.query))
+		return find_document(call, request);
 	switch (call->http->verb) {
 	case HTTP_VERB_GET:
 	case HTTP_VERB_HEAD:
@@ -136,6 +246,8 @@ find_key(struct http_call *call, struct request *request)
 	case HTTP_VERB_DELETE:
 		request->operation = METRIC_OPERATION_DELETE;
 		break;
+	case HTTP_VERB_PATCH:
+		return find_document(call, request);
 	default:
 		return refuse_method(call);
 	}
@@ -229,24 +341,6 @@ find_edit(struct http_call *call, struct request *request)
 	return call->edit != NULL;
 }
 
-/*
- * The TCP worker waits for the store, applies the client's limits, and counts
- * the commands. This worker only knows where the other databases are.
- */
-static bool
-find_bridged(struct http_call *call, struct request *request)
-{
-	request->class =
-	    call->target.database != 0 && call->session->front->is_sharded
-	    ? REQUEST_READ
-	    : REQUEST_LOCAL;
-	request->operation = METRIC_OPERATION_OTHER;
-	if (call->http->verb != HTTP_VERB_POST)
-		return refuse_method(call);
-	return check_origin(call) && check_body(call) &&
-	    take_consistency(call, request);
-}
-
 static bool
 find_watch(struct http_call *call, struct request *request)
 {
@@ -332,14 +426,17 @@ http_call_find(struct http_call *call, struct request *request)
 	case HTTP_RESOURCE_EDIT:
 		return find_edit(call, request);
 	case HTTP_RESOURCE_BRIDGED:
-		return find_bridged(call, request);
+		return find_bridged(call, request, call->target.route);
 	case HTTP_RESOURCE_WATCH:
 		return find_watch(call, request);
 	case HTTP_RESOURCE_TRACE:
 		return find_trace(call, request);
 	case HTTP_RESOURCE_BROWSE:
-		return is_read(call->http) ? http_browse_find(call, request)
-					   : refuse_method(call);
+		if (is_read(call->http))
+			return http_browse_find(call, request);
+		return is_query(&call->target)
+		    ? find_bridged(call, request, HTTP_BRIDGED_QUERY)
+		    : refuse_method(call);
 	case HTTP_RESOURCE_ROOT:
 		return find_root(call, request);
 	default:

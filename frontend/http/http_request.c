@@ -27,6 +27,15 @@ http_request_is_raw(const struct http_request *request)
 	return slice_is_word(take_until(&type, ';'), RAW_TYPE);
 }
 
+bool
+http_request_is_merge_patch(const struct http_request *request)
+{
+	struct slice type = request->fields[HTTP_FIELD_CONTENT_TYPE];
+
+	return slice_is_word(
+	    take_until(&type, ';'), "application/merge-patch+json");
+}
+
 /* The weight of a media range, in thousandths; 1000 if none is given. */
 static unsigned
 weight_of(struct slice parameters)

@@ -17,6 +17,7 @@ enum http_verb {
 	HTTP_VERB_DELETE,
 	HTTP_VERB_POST,
 	HTTP_VERB_OPTIONS,
+	HTTP_VERB_PATCH,
 	HTTP_VERB_OTHER, /* one that HTTP knows and we do not */
 };
 
@@ -62,6 +63,9 @@ struct http_limits {
 
 /* The body is a bare value: its media type is application/octet-stream. */
 bool http_request_is_raw(const struct http_request *request);
+
+/* Returns true if the body's media type is that of a JSON merge patch. */
+bool http_request_is_merge_patch(const struct http_request *request);
 
 /* The client would rather have a bare value than a JSON document. */
 bool http_request_wants_raw(const struct http_request *request);

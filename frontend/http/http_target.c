@@ -97,7 +97,12 @@ find_bridged(struct slice path, struct http_target *out)
 			out->route = routes[i].route;
 			return true;
 		}
-	return false;
+	if (!text_take(&path, "-/indexes/") || path.size == 0)
+		return false;
+	out->resource = HTTP_RESOURCE_BRIDGED;
+	out->route = HTTP_BRIDGED_INDEX;
+	out->key = path;
+	return true;
 }
 
 /* Finds a bridged route, a route with pages, or a file of the console. */
@@ -122,7 +127,8 @@ find_other(
 	    "/-/ is the console; the other paths under it are kv/{key}, keys, "
 	    "batch, edit, command, command/pipeline, command/multi-exec, "
 	    "watch, trace, elements, groups, consumers, "
-	    "pending, search, sizes, shards, indexes, query and openapi.json");
+	    "pending, search, sizes, shards, indexes, indexes/{name}, query "
+	    "and openapi.json");
 }
 
 /* Finds out what a decoded path names. */

@@ -33,6 +33,9 @@ enum http_bridged_route {
 	HTTP_BRIDGED_COMMAND, /* /-/command */
 	HTTP_BRIDGED_PIPELINE, /* /-/command/pipeline */
 	HTTP_BRIDGED_TRANSACTION, /* /-/command/multi-exec */
+	HTTP_BRIDGED_DOCUMENT, /* /{key}?path=, and PATCH /{key} */
+	HTTP_BRIDGED_INDEX, /* /-/indexes/{name} */
+	HTTP_BRIDGED_QUERY, /* POST /-/query */
 	HTTP_BRIDGED_ROUTES
 };
 
@@ -41,13 +44,14 @@ struct http_target {
 	enum http_bridged_route route; /* BRIDGED */
 	/*
 	 * KEY: from 1 byte to the limit. CONSOLE: the file's name, if any.
-	 * BROWSE: the path.
+	 * BROWSE: the path. BRIDGED: the key, or the name of the index.
 	 */
 	struct slice key;
 	uint8_t database; /* that the query names */
 	bool is_local; /* local=true: only the keys of this shard */
 	struct slice
 	    field; /* of its hash, that the query names; no data: none */
+	struct slice path; /* HTTP_BRIDGED_DOCUMENT: in the document */
 	struct slice query; /* as it came, without the '?' */
 };
 

@@ -28,6 +28,7 @@ $(call library,frontend/kvctl,\
     connect/client_config.c connect/control.c connect/node_client.c \
     connect/redis_login.c connect/sink.c connect/stored_indexes.c \
     data/data_verbs.c data/delete_verb.c data/watch_command.c \
+    data/command_call.c data/command_verb.c data/document_verbs.c data/search_verbs.c \
     data/merged_scan.c data/watch_verb.c \
     db/cluster_log.c db/db_verbs.c db/dump_verb.c \
     export/export_redis.c export/export_switch.c export/export_verb.c \
@@ -75,7 +76,7 @@ $(call library,frontend/kvctl,\
     trace/follow.c trace/top_counts.c trace/top_model.c trace/top_report.c \
     trace/top_verb.c trace/trace_line.c trace/trace_verb.c,common/base common/revision common/log\
     common/shard common/move common/codec common/os common/loop common/ipc config\
-    frontend/access frontend/client frontend/protocol frontend/redis/protocol frontend/status frontend/kvctl/migration frontend/kvctl/s3 storaged/inspect storaged/backup storaged/archive replicator/bootstrap,-ljansson -lnng -l:liblua5.1.a -lm)
+    frontend/access frontend/client frontend/protocol frontend/redis/protocol frontend/status frontend/search/request frontend/kvctl/migration frontend/kvctl/s3 storaged/inspect storaged/backup storaged/archive replicator/bootstrap,-ljansson -lnng -l:liblua5.1.a -lm)
 $(call program,kvctl,frontend/kvctl,main.c,frontend/kvctl)
 $(call unit_tests,frontend/kvctl,\
     bucket/test_provenance \

@@ -89,5 +89,3 @@ $(call unit_tests,frontend/redis,\
     test_small_edits,tests/support/memory)
 $(call unit_tests,frontend/redis,\
     blocking/test_returns,tests/support/sink)
-include frontend/redis/http/module.mk
-MODULES += frontend/redis/http

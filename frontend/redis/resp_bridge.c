@@ -137,6 +137,7 @@ begin_request(struct resp *resp, struct request *request)
 		.user = head.user,
 		.secret = head.secret});
 	resp->client.consistency = head.consistency;
+	resp->client.is_resp3 = head.is_resp3;
 	/* The head itself does not count against the client's limits. */
 	request->on_taken = session_limits_renew;
 	return ANSWER_DONE;

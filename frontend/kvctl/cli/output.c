@@ -188,3 +188,10 @@ output_json(json_t *object)
 	free(text);
 	json_decref(object);
 }
+
+void
+output_json_text(struct slice text)
+{
+	fwrite(text.data, 1, text.size, stdout);
+	putchar('\n');
+}

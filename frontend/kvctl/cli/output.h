@@ -46,6 +46,9 @@ output_value(enum value_type type, struct slice value, struct buffer *memory);
 
 void output_set_number(json_t *object, const char *name, uint64_t number);
 
+/* Prints JSON text, and a line feed. */
+void output_json_text(struct slice text);
+
 /* Prints the object in one line and releases it. */
 void output_json(json_t *object);
 

@@ -15,6 +15,7 @@
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/data/document_verbs.h"
 #include "frontend/kvctl/data/merged_scan.h"
 #include "frontend/kvctl/shard/shard_selection.h"
 #include "frontend/protocol/frame_format.h"
@@ -199,6 +200,32 @@ convert_document(struct frame_request *request, struct buffer *memory)
 	return EXIT_DONE;
 }
 
+static bool
+edits_document(const struct arguments *arguments)
+{
+	return arguments_has(arguments, OPTION_PATH) ||
+	    arguments_has(arguments, OPTION_MERGE);
+}
+
+static enum exit_code
+check_document_options(const struct kvctl *kvctl)
+{
+	const struct arguments *arguments = kvctl->arguments;
+
+	if (arguments_has(arguments, OPTION_JSON) &&
+	    arguments_has(arguments, OPTION_MERGE))
+		return kvctl_misuse(
+		    kvctl, "--json and --merge are mutually exclusive");
+	if (!arguments_has(arguments, OPTION_PATH))
+		return EXIT_DONE;
+	if (!arguments_has(arguments, OPTION_JSON) &&
+	    !arguments_has(arguments, OPTION_MERGE))
+		return kvctl_misuse(kvctl, "--path requires --json or --merge");
+	return arguments_has(arguments, OPTION_TTL)
+	    ? kvctl_misuse(kvctl, "--ttl applies to a key, not to a --path")
+	    : EXIT_DONE;
+}
+
 enum exit_code
 kvctl_put(const struct kvctl *kvctl)
 {
@@ -207,10 +234,17 @@ kvctl_put(const struct kvctl *kvctl)
 	struct buffer document = {0};
 	struct buffer value = {0};
 	struct frame_reply reply;
-	enum exit_code code = prepare_put(kvctl, &request, &value);
+	enum exit_code code = check_document_options(kvctl);
 
+	if (code == EXIT_DONE)
+		code = prepare_put(kvctl, &request, &value);
 	if (buffer_size(&value) > 0)
 		request.value = buffer_slice(&value);
+	if (code == EXIT_DONE && edits_document(kvctl->arguments)) {
+		code = document_put(kvctl, &request);
+		buffer_deinit(&value);
+		return code;
+	}
 	if (code == EXIT_DONE && arguments_has(kvctl->arguments, OPTION_JSON))
 		code = convert_document(&request, &document);
 	if (code == EXIT_DONE)
@@ -363,6 +397,10 @@ kvctl_get(const struct kvctl *kvctl)
 	struct frame_entry entry;
 	enum exit_code code;
 
+	if (arguments_has(kvctl->arguments, OPTION_PATH))
+		return kvctl->word_count == 1
+		    ? document_get(kvctl)
+		    : kvctl_misuse(kvctl, "--path requires exactly one key");
 	if (kvctl->word_count > 1)
 		return get_several(kvctl);
 	code = read_key(kvctl, FRAME_OPCODE_GET, &entry);

@@ -15,6 +15,7 @@
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/data/data_verbs.h"
+#include "frontend/kvctl/data/document_verbs.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/progress.h"
@@ -404,6 +405,9 @@ kvctl_delete(const struct kvctl *kvctl)
 {
 	const struct arguments *arguments = kvctl->arguments;
 
+	if (arguments_has(arguments, OPTION_PATH) &&
+	    (kvctl->word_count != 1 || arguments_has(arguments, OPTION_PREFIX)))
+		return kvctl_misuse(kvctl, "--path requires exactly one key");
 	if (arguments_has(arguments, OPTION_PREFIX))
 		return delete_prefix(kvctl);
 	if (kvctl->word_count == 0)
@@ -412,6 +416,8 @@ kvctl_delete(const struct kvctl *kvctl)
 		return kvctl_misuse(kvctl, "--dry-run requires --prefix");
 	if (arguments_has(arguments, OPTION_SHARD))
 		return kvctl_misuse(kvctl, "--shard requires --prefix");
+	if (arguments_has(arguments, OPTION_PATH))
+		return document_delete(kvctl);
 	if (kvctl->word_count == 1)
 		return delete_key(kvctl);
 	if (arguments_has(arguments, OPTION_IF_SEQUENCE))

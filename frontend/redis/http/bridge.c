@@ -22,7 +22,7 @@
 /* A link that was idle for one to two such periods is closed. */
 #define IDLE_MS 5000U
 
-/* So many links may hold more than LARGE_REPLY_BYTES of replies. */
+/* The number of links that may hold over LARGE_REPLY_BYTES of replies. */
 #define LARGE_LINKS_MAX 2U
 
 #define RECEIVE_BYTES_MIN 4096U
@@ -271,9 +271,7 @@ scan_replies(struct bridge_link *link)
 		read = resp_reply_next(&rest, &token);
 		if (read != RESP_READ_OK)
 			break;
-		link->awaited_tokens--;
-		if (token.type == '*' && token.number > 0)
-			link->awaited_tokens += (uint64_t)token.number;
+		link->awaited_tokens += resp_token_elements(&token) - 1;
 	}
 	link->scanned_bytes = all.size - rest.size;
 	/* A worker that ends the connection may send one more error. */

@@ -5,6 +5,7 @@
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
 #include "frontend/core/session/session_requests.h"
+#include "frontend/http/http_page.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_redirect.h"
 #include "frontend/redis/http/command_filter.h"
@@ -12,7 +13,7 @@
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/write_client/write_client.h"
 
-/* A session keeps so much of each buffer between its requests. */
+/* The size of each buffer that a session keeps between its requests. */
 #define KEPT_BYTES 8192U
 
 /* How often "If-Match: *" is tried while other clients change the key. */
@@ -215,6 +216,24 @@ bridged_check(struct bridged_call *bridged, struct slice replies,
 			problem->status = 421;
 	}
 	return false;
+}
+
+struct buffer *
+bridged_body(struct bridged_call *bridged)
+{
+	buffer_clear(&bridged->tools->aside, HTTP_PAGE_BYTES);
+	return &bridged->tools->aside;
+}
+
+bool
+bridged_send_body(struct bridged_call *bridged, const struct http_reply *reply)
+{
+	struct buffer *body = &bridged->tools->aside;
+
+	buffer_append_byte(body, '\n');
+	http_reply_body(reply, buffer_slice(body));
+	buffer_clear(body, HTTP_PAGE_BYTES);
+	return true;
 }
 
 /* Removes the reply to BRIDGE_END, which is a line. */

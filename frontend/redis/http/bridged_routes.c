@@ -1,6 +1,8 @@
 #include "frontend/redis/http/bridged_routes.h"
 
 #include "frontend/redis/http/command_routes.h"
+#include "frontend/redis/http/document_routes.h"
+#include "frontend/redis/http/index_routes.h"
 
 static enum answer
 run_route(struct http_call *call, struct request *request)
@@ -9,6 +11,9 @@ run_route(struct http_call *call, struct request *request)
 	    [HTTP_BRIDGED_COMMAND] = &command_route,
 	    [HTTP_BRIDGED_PIPELINE] = &pipeline_route,
 	    [HTTP_BRIDGED_TRANSACTION] = &transaction_route,
+	    [HTTP_BRIDGED_DOCUMENT] = &document_route,
+	    [HTTP_BRIDGED_INDEX] = &index_route,
+	    [HTTP_BRIDGED_QUERY] = &query_route,
 	};
 
 	return bridged_call_run(routes[call->target.route], call, request);

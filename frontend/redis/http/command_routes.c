@@ -7,7 +7,6 @@
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/append.h"
-#include "frontend/http/http_page.h"
 #include "frontend/redis/http/command_body.h"
 #include "frontend/redis/http/command_filter.h"
 #include "frontend/redis/protocol/reply_json.h"
@@ -64,25 +63,14 @@ wants_base64(const struct bridged_call *bridged)
 }
 
 static bool
-send_body(struct buffer *body, const struct http_reply *reply)
-{
-	buffer_append_byte(body, '\n');
-	http_reply_body(reply, buffer_slice(body));
-	buffer_clear(body, HTTP_PAGE_BYTES);
-	return true;
-}
-
-static bool
 respond_to_command(struct bridged_call *bridged, struct slice replies,
     const struct http_reply *reply, struct http_problem *problem)
 {
-	struct buffer *body = &bridged->tools->aside;
-
 	if (!bridged_check(bridged, replies, problem))
 		return false;
-	buffer_clear(body, HTTP_PAGE_BYTES);
-	reply_json_append(body, replies, wants_base64(bridged));
-	return send_body(body, reply);
+	reply_json_append(
+	    bridged_body(bridged), replies, wants_base64(bridged));
+	return bridged_send_body(bridged, reply);
 }
 
 static bool
@@ -90,9 +78,8 @@ respond_with_list(struct bridged_call *bridged, struct slice replies,
     const struct http_reply *reply, struct http_problem *problem)
 {
 	struct slice refusals = text_behind(buffer_slice(&bridged->notes), 1);
-	struct buffer *body = &bridged->tools->aside;
+	struct buffer *body = bridged_body(bridged);
 
-	buffer_clear(body, HTTP_PAGE_BYTES);
 	while (replies.size > 0 || refusals.size > 0) {
 		struct slice item = SLICE_EMPTY;
 
@@ -102,7 +89,7 @@ respond_with_list(struct bridged_call *bridged, struct slice replies,
 		reply_json_append(body, item, wants_base64(bridged));
 	}
 	buffer_append_byte(body, ']');
-	return send_body(body, reply);
+	return bridged_send_body(bridged, reply);
 }
 
 /* Returns true, with the problem, if one other shard has all the keys. */

@@ -1,4 +1,4 @@
 $(call library,frontend/redis/http,\
     bridge.c bridged_call.c bridged_routes.c command_body.c command_filter.c \
-    command_routes.c error_status.c,\
-    frontend/http frontend/redis frontend/redis/protocol,)
+    command_routes.c document_routes.c error_status.c index_routes.c,\
+    frontend/http frontend/redis frontend/redis/protocol frontend/search/request,)

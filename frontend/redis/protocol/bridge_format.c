@@ -9,6 +9,7 @@ enum head_flag {
 	HEAD_OPERATOR = 1 << 0,
 	HEAD_CERTIFIED = 1 << 1,
 	HEAD_TRANSACTION = 1 << 2,
+	HEAD_RESP3 = 1 << 3,
 };
 
 void
@@ -17,6 +18,7 @@ bridge_head_encode(struct buffer *out, const struct bridge_head *head)
 	const uint8_t bytes[] = {
 	    (uint8_t)((head->is_operator ? HEAD_OPERATOR : 0) |
 		(head->is_certified ? HEAD_CERTIFIED : 0) |
+		(head->is_resp3 ? HEAD_RESP3 : 0) |
 		(head->is_transaction ? HEAD_TRANSACTION : 0)),
 	    (uint8_t)head->consistency, head->database,
 	    (uint8_t)head->condition};
@@ -50,6 +52,7 @@ decode_fields(struct slice fields, struct bridge_head *out)
 	out->is_operator = (flags & HEAD_OPERATOR) != 0;
 	out->is_certified = (flags & HEAD_CERTIFIED) != 0;
 	out->is_transaction = (flags & HEAD_TRANSACTION) != 0;
+	out->is_resp3 = (flags & HEAD_RESP3) != 0;
 	out->consistency = (enum consistency)consistency;
 	out->condition = (enum bridge_condition)condition;
 	return u64_take(&fields, &out->sequence) &&

@@ -3,7 +3,7 @@
  * (frontend/redis/http/README.md).
  *
  * A request is a head, any number of commands in RESP, and BRIDGE_END. The
- * replies are BRIDGE_ACCEPTED, one for each command in RESP2, and an integer:
+ * replies are BRIDGE_ACCEPTED, one for each command, and an integer:
  * the status of the last command that the worker could not serve, or 0.
  *
  * A head is a byte of enum bridge_start, a u32 size, and the fields of struct
@@ -50,6 +50,7 @@ struct bridge_head {
 	struct slice peer;
 	uint64_t network;
 	enum consistency consistency;
+	bool is_resp3;
 	/*
 	 * The request has SELECT, WATCH and MULTI as commands, which the user
 	 * needs the right to. If one fails, these fields stop the later ones.

@@ -1,6 +1,7 @@
 /*
- * reply_json - converts a RESP2 reply to JSON, in the form of Upstash's REST
- * API. Strings, integers, arrays and nulls keep their type.
+ * reply_json - converts a node's reply to JSON. Strings, integers, arrays and
+ * nulls keep their type. Of RESP3 it also takes doubles, and maps whose names
+ * are strings.
  *
  * Threads  Pure.
  */
@@ -12,8 +13,8 @@
 #include "common/base/buffer.h"
 
 /*
- * Appends {"result":...} or {"error":"..."} for one whole reply, such as
- * resp_reply_take() returns. An error inside an array has the second form.
+ * Appends {"result":...} or {"error":"..."} for one whole reply, as Upstash's
+ * REST API does. An error inside an array has the second form.
  *
  * With `is_base64` all strings are encoded, except a reply that is the status
  * OK. Otherwise a reply with a string that is not UTF-8 gets an `error`, and
@@ -21,5 +22,12 @@
  * not lose its result.
  */
 void reply_json_append(struct buffer *out, struct slice reply, bool is_base64);
+
+/* Appends {"NAME":...}, or {"NAME_b64":...} with all strings encoded. */
+void
+reply_json_append_as(struct buffer *out, const char *name, struct slice reply);
+
+/* Appends the bare value for people to read, as json_text_append() does. */
+void reply_json_append_readable(struct buffer *out, struct slice reply);
 
 #endif

@@ -108,8 +108,7 @@ resp_reply_take(struct slice *input, struct slice *reply)
 		if (left > (int64_t)rest.size ||
 		    resp_reply_next(&rest, &token) != RESP_READ_OK)
 			return false;
-		if (forms[token.type] == FORM_COUNT && token.number > 0)
-			left += token.number * (token.type == '%' ? 2 : 1);
+		left += (int64_t)resp_token_elements(&token);
 	}
 	*reply = slice_of(input->data, input->size - rest.size);
 	*input = rest;

@@ -27,6 +27,19 @@ enum resp_read {
 	RESP_READ_MALFORMED
 };
 
+/* Returns the number of replies that follow as the elements of this token. */
+static inline uint64_t
+resp_token_elements(const struct resp_token *token)
+{
+	uint64_t count = token->number > 0 ? (uint64_t)token->number : 0;
+
+	if (token->type == '%')
+		return 2 * count;
+	return token->type == '*' || token->type == '~' || token->type == '>'
+	    ? count
+	    : 0;
+}
+
 /* Consumes the next token. */
 enum resp_read resp_reply_next(struct slice *input, struct resp_token *out);
 

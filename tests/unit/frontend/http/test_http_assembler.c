@@ -13,7 +13,7 @@ static const struct http_limits limits = {
 };
 
 static const char *const verbs[] = {
-    "GET", "HEAD", "PUT", "DELETE", "POST", "OPTIONS", "OTHER"};
+    "GET", "HEAD", "PUT", "DELETE", "POST", "OPTIONS", "PATCH", "OTHER"};
 
 static void
 describe_request(struct buffer *out, const struct http_assembler *assembler)
@@ -177,6 +177,8 @@ versions_and_connection_say_what_follows(void)
 	expect("GET /a HTTP/1.10\r\n" HOST "\r\n", "!400;");
 	expect("CONNECT a:80 HTTP/1.1\r\n" HOST "\r\n", "OTHER a:80 [];");
 	expect("PATCH /a HTTP/1.1\r\n" HOST "Content-Length: 2\r\n\r\nab",
+	    "PATCH /a [ab];");
+	expect("TRACE /a HTTP/1.1\r\n" HOST "Content-Length: 2\r\n\r\nab",
 	    "OTHER /a [];");
 }
 
