@@ -44,6 +44,9 @@ http_call_methods(const struct http_call *call)
 	if (target->resource == HTTP_RESOURCE_BRIDGED &&
 	    target->route == HTTP_BRIDGED_INDEX)
 		return "GET, HEAD, PUT, DELETE";
+	if (target->resource == HTTP_RESOURCE_BRIDGED &&
+	    target->route == HTTP_BRIDGED_STATUS)
+		return "GET, HEAD";
 	return is_query(target) ? "GET, HEAD, POST" : methods[target->resource];
 }
 
@@ -165,6 +168,10 @@ static bool
 find_bridged(struct http_call *call, struct request *request,
     enum http_bridged_route route)
 {
+	if (route == HTTP_BRIDGED_STATUS)
+		return is_read(call->http) ? check_no_query(call) &&
+			prepare_bridged(call, request, route)
+					   : refuse_method(call);
 	if (route == HTTP_BRIDGED_INDEX ? !is_read_put_or_delete(call->http)
 					: call->http->verb != HTTP_VERB_POST)
 		return refuse_method(call);

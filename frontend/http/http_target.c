@@ -89,6 +89,7 @@ find_bridged(struct slice path, struct http_target *out)
 	    {"-/command/", HTTP_BRIDGED_COMMAND},
 	    {"-/command/pipeline", HTTP_BRIDGED_PIPELINE},
 	    {"-/command/multi-exec", HTTP_BRIDGED_TRANSACTION},
+	    {"-/status", HTTP_BRIDGED_STATUS},
 	};
 
 	for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++)
@@ -126,7 +127,7 @@ find_other(
 	return http_problem_set(problem, 404,
 	    "/-/ is the console; the other paths under it are kv/{key}, keys, "
 	    "batch, edit, command, command/pipeline, command/multi-exec, "
-	    "watch, trace, elements, groups, consumers, "
+	    "status, watch, trace, elements, groups, consumers, "
 	    "pending, search, sizes, shards, indexes, indexes/{name}, query "
 	    "and openapi.json");
 }

@@ -36,6 +36,7 @@ enum http_bridged_route {
 	HTTP_BRIDGED_DOCUMENT, /* /{key}?path=, and PATCH /{key} */
 	HTTP_BRIDGED_INDEX, /* /-/indexes/{name} */
 	HTTP_BRIDGED_QUERY, /* POST /-/query */
+	HTTP_BRIDGED_STATUS, /* /-/status */
 	HTTP_BRIDGED_ROUTES
 };
 

@@ -3,6 +3,7 @@
 #include "frontend/redis/http/command_routes.h"
 #include "frontend/redis/http/document_routes.h"
 #include "frontend/redis/http/index_routes.h"
+#include "frontend/redis/http/status_route.h"
 
 static enum answer
 run_route(struct http_call *call, struct request *request)
@@ -14,6 +15,7 @@ run_route(struct http_call *call, struct request *request)
 	    [HTTP_BRIDGED_DOCUMENT] = &document_route,
 	    [HTTP_BRIDGED_INDEX] = &index_route,
 	    [HTTP_BRIDGED_QUERY] = &query_route,
+	    [HTTP_BRIDGED_STATUS] = &status_route,
 	};
 
 	return bridged_call_run(routes[call->target.route], call, request);
