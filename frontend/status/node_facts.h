@@ -7,7 +7,7 @@
  *   store_silent    true if storaged has not replied in time
  *   cluster         the replicator's status
  *   cluster_error   why there is none
- *   cluster_silent  true if that is because nobody has replied in time
+ *   cluster_silent  true if that error is a timeout
  *   crash_loop      the report of a batch at which storaged keeps dying
  *   backup_targets  an array (common/store/backup_status.h)
  *   archive         complete_s, uploaded, checked_s, trouble
