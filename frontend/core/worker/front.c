@@ -20,10 +20,10 @@
 
 #define HOST_LOG_INTERVAL_MS 10000
 
-/* What a request has beside key and value: its options, words of any case. */
+/* Room for the name and the options of a command, beside its key and value. */
 #define ENTRY_BYTES_SLACK 4096
 
-/* A request may be as large as a batch, and as large as one entry anyway. */
+/* A command may be as large as a batch, or as one entry if that is larger. */
 size_t
 front_command_bytes_max(const struct front *front)
 {

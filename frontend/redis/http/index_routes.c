@@ -6,6 +6,7 @@
 
 #include "common/base/mem.h"
 #include "common/codec/append.h"
+#include "frontend/access/rights.h"
 #include "frontend/access/user.h"
 #include "frontend/core/session/session.h"
 #include "frontend/http/http_json.h"
@@ -122,6 +123,17 @@ const struct bridged_route index_route = {build_index, respond_to_index};
 
 /* Queries */
 
+static bool
+may_search(struct search_catalog *catalog, const struct user *user,
+    const struct catalog_entry *index)
+{
+	enum access access =
+	    rights_read_by(user, "ft.search", catalog->database, SLICE_EMPTY);
+
+	return (access == ACCESS_GRANTED || access == ACCESS_NO_KEY) &&
+	    search_catalog_allows(catalog, user, index->value, KEY_READ);
+}
+
 /*
  * Leaves the definition zeroed for an index that is missing or forbidden.
  * FT.SEARCH then gives the error.
@@ -137,8 +149,7 @@ read_definition(struct http_call *call, struct search_catalog *catalog,
 
 	if (user != NULL &&
 	    search_catalog_resolve(catalog, name, &index, &err) == STATUS_OK &&
-	    (index.sequence == 0 ||
-		!search_catalog_allows(catalog, user, index.value, KEY_READ) ||
+	    (index.sequence == 0 || !may_search(catalog, user, &index) ||
 		definition_decode(index.value, &catalog->memory, out, &err) ==
 		    STATUS_OK))
 		return true;
