@@ -17,6 +17,7 @@ hits_init(struct hits *hits, const struct query *query,
 	    .query = query,
 	    .snapshot = snapshot,
 	    .options = *options,
+	    .window_size = SEGMENT_DOCUMENTS_MAX,
 	    .ranges.snapshot = snapshot};
 	if (order.field == NULL && order.distance == NULL)
 		order.distance = query->nearest;
@@ -129,29 +130,71 @@ take_matches(struct hits *hits, uint32_t part, const struct doc_set *found,
 		ranking_offer_all(&hits->ranking, part, found, scores);
 }
 
+static struct doc_set *
+cut_window(struct doc_set *live, struct doc_window window)
+{
+	struct doc_set *cut;
+
+	if (window.end == 0)
+		return doc_set_retain(live);
+	cut = doc_set_create_like(live);
+	for (uint32_t doc = window.start; doc < window.end; doc++)
+		doc_set_add_within(cut, doc, live);
+	return cut;
+}
+
+/* Returns false if the same documents must be matched again, or fewer. */
+static bool
+match_window(struct hits *hits, uint32_t part, uint32_t size)
+{
+	struct doc_set *live = hits->snapshot->parts[part].live;
+	uint32_t start = hits->window_start;
+	bool is_too_large = false;
+	struct match match = {hits->query, hits->snapshot, part,
+	    scoring_kept(&hits->scoring, part), &hits->ranges,
+	    {start, size < 64 * live->word_count ? start + size : 0},
+	    size > 1 ? &is_too_large : NULL};
+	struct doc_set *window = cut_window(live, match.window);
+	struct doc_set *found = match_find(&match, hits->query->root, window);
+	const float *scores = !is_too_large && hits->ranges.candidate_count == 0
+	    ? scoring_score(&hits->scoring, &match, found)
+	    : NULL;
+	bool is_done = !is_too_large && hits->ranges.candidate_count == 0;
+
+	if (is_too_large)
+		hits->window_size = size / 2;
+	if (is_done) {
+		take_matches(hits, part, found, scores);
+		/* A few long documents must not slow the others down. */
+		hits->window_size += hits->window_size / 4 + 1;
+	}
+	doc_set_release(found);
+	doc_set_release(window);
+	return is_done;
+}
+
 /* A descending order usually finds its first hits in the newest segment. */
 static void
-match_next_part(struct hits *hits)
+match_next_window(struct hits *hits)
 {
 	struct snapshot *snapshot = hits->snapshot;
 	uint32_t part = hits->options.order.is_descending
 	    ? snapshot->part_count - 1 - hits->parts_done
 	    : hits->parts_done;
-	struct match match = {hits->query, snapshot, part,
-	    scoring_kept(&hits->scoring, part), &hits->ranges};
-	struct doc_set *found =
-	    match_find(&match, hits->query->root, snapshot->parts[part].live);
-	const float *scores = NULL;
+	uint32_t left =
+	    64 * snapshot->parts[part].live->word_count - hits->window_start;
+	uint32_t size = (uint32_t)u64_min(hits->window_size, left);
 
-	if (hits->ranges.candidate_count == 0)
-		scores = scoring_score(&hits->scoring, &match, found);
-	if (hits->ranges.candidate_count == 0) {
-		scoring_leave(&hits->scoring, part);
-		vector_ranges_clear(&hits->ranges);
-		take_matches(hits, part, found, scores);
-		hits->parts_done++;
-	}
-	doc_set_release(found);
+	if (!match_window(hits, part, size))
+		return;
+	hits->window_start += size;
+	if (size < left)
+		return;
+	scoring_leave(&hits->scoring, part);
+	vector_ranges_clear(&hits->ranges);
+	hits->window_start = 0;
+	hits->window_size = SEGMENT_DOCUMENTS_MAX;
+	hits->parts_done++;
 }
 
 static void
@@ -201,7 +244,7 @@ hits_step(struct hits *hits, struct hit *out)
 		if (has_all_parts)
 			finish_matching(hits);
 		else
-			match_next_part(hits);
+			match_next_window(hits);
 		break;
 	case HITS_REORDERING:
 		if (!rank_pending(hits))

@@ -1,7 +1,7 @@
 /*
  * hits - runs a query on a snapshot in steps, and yields its hits.
  *
- * A step takes one segment or one document, so that queries can alternate.
+ * A step takes at most one segment or one document, so that queries can alternate.
  */
 #ifndef FRONTEND_SEARCH_MATCH_HITS_H
 #define FRONTEND_SEARCH_MATCH_HITS_H
@@ -36,6 +36,9 @@ struct hits {
 	struct snapshot *snapshot;
 	struct hits_options options;
 	uint32_t parts_done;
+	/* SLOP among common words takes a part in windows of documents. */
+	uint32_t window_start;
+	uint32_t window_size;
 	struct scoring scoring;
 	double base_score;
 	struct vector_ranges ranges;

@@ -107,7 +107,8 @@ add_terms(const struct match *match, const struct query_node *node,
     const struct doc_set *within, struct doc_set *out)
 {
 	struct list_match state = {
-	    {match->query, match_segment(match), add_list}, within, out};
+	    {match->query, match_segment(match), add_list, match->window},
+	    within, out};
 
 	if (!add_kept_terms(match, node, within, out))
 		term_lists_visit(&state.lists, node);

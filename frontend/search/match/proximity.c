@@ -8,6 +8,8 @@
 
 /* Sorting takes about this many steps for each occurrence. */
 #define SORT_STEPS 8U
+/* Sorting more at once would keep other queries waiting. */
+#define OCCURRENCES_MAX (128U << 10)
 
 /* The occurrences of one operand, as occurrence_load() returns them. */
 struct operand {
@@ -24,13 +26,14 @@ struct operand {
 struct operand_list {
 	struct operand *items;
 	size_t count;
+	size_t room; /* for further occurrences */
 };
 
 struct gathering {
 	struct term_lists lists;
 	const struct doc_set *within;
 	uint32_t positions; /* to add for each occurrence */
-	struct operand *operand;
+	struct operand_list *list; /* its last operand gets them */
 };
 
 static bool
@@ -78,13 +81,17 @@ gather_list(struct term_lists *lists, const struct index_field *field,
     struct slice list)
 {
 	const struct gathering *state = (struct gathering *)lists;
+	struct operand_list *operands = state->list;
 	struct slice item;
 
-	while (bytes_take(&list, OCCURRENCE_BYTES, &item)) {
+	while (
+	    operands->room > 0 && bytes_take(&list, OCCURRENCE_BYTES, &item)) {
 		if (!doc_set_has(state->within, u16_load(item.data)))
 			continue;
+		operands->room = u64_excess(operands->room, state->positions);
 		for (uint32_t i = 0; i < state->positions; i++)
-			if (!add_occurrence(state->operand,
+			if (!add_occurrence(
+				&operands->items[operands->count - 1],
 				lists->query->budget,
 				occurrence_load(item.data) + i))
 				return;
@@ -94,15 +101,16 @@ gather_list(struct term_lists *lists, const struct index_field *field,
 /* In a union, or a group with its own limits, any one word will do. */
 static void
 gather(const struct match *match, const struct query_node *node,
-    const struct doc_set *within, struct operand *operand)
+    const struct doc_set *within, struct operand_list *list)
 {
 	struct gathering state = {
-	    {match->query, match_segment(match), gather_list}, within, 1,
-	    operand};
+	    {match->query, match_segment(match), gather_list, match->window},
+	    within, 1, list};
 	struct doc_set *narrowed = NULL;
 
 	if (node->kind == NODE_WORD || node->kind == NODE_PHRASE) {
-		state.positions = count_words(node) - operand->length + 1;
+		state.positions =
+		    count_words(node) - list->items[list->count - 1].length + 1;
 		term_lists_visit(&state.lists, node);
 		return;
 	}
@@ -111,7 +119,7 @@ gather(const struct match *match, const struct query_node *node,
 	if (node->kind == NODE_AND)
 		within = narrowed = match_find(match, node, within);
 	for (node = node->children; node != NULL; node = node->next)
-		gather(match, node, within, operand);
+		gather(match, node, within, list);
 	doc_set_release(narrowed);
 }
 
@@ -149,7 +157,8 @@ add_operands(const struct match *match, const struct query_node *node,
 {
 	struct query_budget *budget = match->query->budget;
 
-	for (node = node->children; node != NULL && budget_is_ok(budget);
+	for (node = node->children;
+	     node != NULL && list->room > 0 && budget_is_ok(budget);
 	     node = node->next) {
 		struct operand *operand = &list->items[list->count];
 
@@ -160,8 +169,8 @@ add_operands(const struct match *match, const struct query_node *node,
 		list->count++;
 		operand->length =
 		    node->kind == NODE_PHRASE ? count_words(node) : 1;
-		gather(match, node, docs, operand);
-		if (operand->is_unsorted &&
+		gather(match, node, docs, list);
+		if (operand->is_unsorted && list->room > 0 &&
 		    budget_spend(budget, SORT_STEPS * operand->count))
 			qsort(operand->sorted, operand->count, sizeof(uint64_t),
 			    compare_occurrences);
@@ -244,7 +253,8 @@ proximity_narrow(const struct match *match, const struct query_node *node,
 {
 	struct query_budget *budget = match->query->budget;
 	struct nearness limits = match->query->nearness;
-	struct operand_list list = {0};
+	struct operand_list list = {
+	    .room = match->is_too_large != NULL ? OCCURRENCES_MAX : SIZE_MAX};
 	uint32_t doc = 0;
 	size_t count;
 
@@ -259,7 +269,11 @@ proximity_narrow(const struct match *match, const struct query_node *node,
 	list.items = mem_new_array(count + 1, sizeof(*list.items));
 	if (budget_charge(budget, count * sizeof(*list.items)))
 		add_operands(match, node, docs, &list);
-	for (; budget_is_ok(budget) && doc_set_find(docs, &doc); doc++)
+	if (list.room == 0 && match->is_too_large != NULL)
+		*match->is_too_large = true;
+	for (;
+	     list.room > 0 && budget_is_ok(budget) && doc_set_find(docs, &doc);
+	     doc++)
 		if (!is_near(&list, limits, doc, budget))
 			doc_set_put(&docs, doc, false);
 	for (size_t i = 0; i < list.count; i++) {

@@ -89,7 +89,9 @@ term_counts_create(const struct query *query, struct snapshot *snapshot,
 {
 	struct match_scratch *scratch = snapshot->scratch;
 	struct counting counting = {
-	    .lists = {query, snapshot->parts[part].segment, count_list},
+	    .lists = {.query = query,
+		.segment = snapshot->parts[part].segment,
+		.visit = count_list},
 	    .live = snapshot->parts[part].live,
 	    .scratch = scratch};
 	struct term_counts *counts;

@@ -1,5 +1,6 @@
 #include "frontend/search/match/term_lists.h"
 
+#include "common/base/text.h"
 #include "frontend/search/query/term_fit.h"
 
 struct expansion {
@@ -10,14 +11,38 @@ struct expansion {
 	struct buffer copy;
 };
 
+/* Returns the size of the items whose documents come before `doc`. */
+static size_t
+measure_before(struct slice list, size_t item_bytes, uint32_t doc)
+{
+	size_t low = 0;
+	size_t high = list.size / item_bytes;
+
+	while (low < high) {
+		size_t middle = (low + high) / 2;
+
+		if (u16_load(list.data + middle * item_bytes) < doc)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low * item_bytes;
+}
+
 static void
 yield_list(void *context, struct slice list)
 {
 	struct expansion *state = context;
+	const struct doc_window window = state->lists->window;
+	const size_t item_bytes = term_item_bytes(state->field);
 
+	if (window.end > 0 && list.size > 0) {
+		list.size = measure_before(list, item_bytes, window.end);
+		list = text_behind(
+		    list, measure_before(list, item_bytes, window.start));
+	}
 	if (list.size > 0 &&
-	    budget_spend(
-		state->budget, list.size / term_item_bytes(state->field)))
+	    budget_spend(state->budget, list.size / item_bytes))
 		state->lists->visit(state->lists, state->field, list);
 }
 

@@ -9,12 +9,19 @@
 
 #include "frontend/search/query/query.h"
 
+struct doc_window {
+	uint32_t start;
+	uint32_t end;
+};
+
 struct term_lists {
 	const struct query *query;
 	struct segment *segment;
 	/* Gets each list that is not empty. It must not read a segment. */
 	void (*visit)(struct term_lists *lists, const struct index_field *field,
 	    struct slice list);
+	/* Unless zeroed, the lists are cut to these documents. */
+	struct doc_window window;
 };
 
 static inline size_t

@@ -242,6 +242,31 @@ a_long_result_is_sorted_in_pieces(void)
 }
 
 static void
+near_common_words_are_matched_in_windows(void)
+{
+	struct buffer json = {0};
+
+	open_shop();
+	for (unsigned i = 0; i < 100; i++) {
+		char key[16];
+
+		(void)snprintf(key, sizeof(key), "long%u", i);
+		buffer_replace(&json, slice_of_string("{\"t\":\""));
+		for (unsigned j = 0; j < (i == 51 ? 49000 : 3000); j++)
+			buffer_printf(&json, "aa ab x bb x ");
+		buffer_printf(&json, "%s\"}", i % 10 == 0 ? "aa bb" : "");
+		small_index_put(&shop, slice_of_string(key),
+		    arena_dup(&shop.memory, buffer_slice(&json)));
+	}
+	buffer_deinit(&json);
+	shop.query_memory.bytes_max = 4U << 20;
+	CU_ASSERT(search("a* b*\nSLOP\n0\nNOCONTENT") == 10);
+	CU_ASSERT(step_steps_max < steps / 10);
+	CU_ASSERT(search("a* b*\nSLOP\n1\nLIMIT\n0\n0") == 100);
+	close_shop();
+}
+
+static void
 several_ranges_are_decided_in_passes(void)
 {
 	unsigned expected = 0;
@@ -271,6 +296,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(scores_do_not_depend_on_spare_memory),
 	    SUITE_CASE(a_step_reads_one_document),
 	    SUITE_CASE(a_long_result_is_sorted_in_pieces),
+	    SUITE_CASE(near_common_words_are_matched_in_windows),
 	    SUITE_CASE(several_ranges_are_decided_in_passes),
 	};
 
