@@ -10,6 +10,7 @@
 #include "common/os/path.h"
 #include "common/types/opaque.h"
 #include "common/types/value_module.h"
+#include "frontend/client/failover.h"
 #include "frontend/kvctl/migration/cluster_layout.h"
 #include "frontend/kvctl/migration/function_libraries.h"
 #include "frontend/kvctl/migration/index_info.h"
@@ -377,6 +378,23 @@ copy_database(struct scan *scan, unsigned database, struct error *err)
 	return err->code;
 }
 
+/* A node's database may have indexes, but no keys yet. */
+static enum status
+copy_keyless_indexes(struct scan *scan, const struct redis_databases *databases,
+    struct error *err)
+{
+	for (unsigned i = 1; scan->is_node && i <= UINT8_MAX; i++) {
+		if (databases->has_keys[i])
+			continue;
+		if (redis_server_select(scan->client, i, err) != STATUS_OK)
+			return failover_is_passing(err->code) ? err->code
+							      : STATUS_OK;
+		if (copy_indexes(scan, i, err) != STATUS_OK)
+			return err->code;
+	}
+	return STATUS_OK;
+}
+
 static enum status
 copy_databases(struct scan *scan, struct error *err)
 {
@@ -396,7 +414,7 @@ copy_databases(struct scan *scan, struct error *err)
 		if ((i == 0 || databases.has_keys[i]) &&
 		    copy_database(scan, i, err) != STATUS_OK)
 			return err->code;
-	return STATUS_OK;
+	return copy_keyless_indexes(scan, &databases, err);
 }
 
 /* A library that the source does not list is empty, and counts as lost. */
