@@ -181,8 +181,9 @@ check_queries(
 		    "ERR an FT command is not allowed in MULTI beside other "
 		    "commands");
 	return transaction->count < MULTI_QUERIES_MAX ||
-	    resp_reject(
-		call, "ERR a MULTI has at most %u queries", MULTI_QUERIES_MAX);
+	    resp_reject(call,
+		"ERR a MULTI has at most %u queries; use a pipeline without it",
+		MULTI_QUERIES_MAX);
 }
 
 /* Returns false after writing the error. `size` is that of the arguments. */

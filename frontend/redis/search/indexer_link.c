@@ -433,9 +433,10 @@ copy_requests(struct indexer_query *query,
 	}
 	if (size > SEARCH_REQUEST_BYTES_MAX)
 		return error_set(err, STATUS_INVALID,
-		    "the arguments of %s have at most %u MiB",
+		    "the arguments of %s have at most %u MiB%s",
 		    count > 1 ? "the queries of a MULTI" : "a query",
-		    SEARCH_REQUEST_BYTES_MAX >> 20);
+		    SEARCH_REQUEST_BYTES_MAX >> 20,
+		    count > 1 ? "; use a pipeline without it" : "");
 	query->requests = (struct search_requests){
 	    arena_new(&query->memory, count * sizeof(*requests)), count};
 	for (size_t i = 0; i < count; i++)

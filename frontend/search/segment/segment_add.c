@@ -28,6 +28,7 @@ struct addition {
 	struct segment_record record;
 	size_t value_count;
 	size_t term_bytes;
+	bool has_ignored_value;
 	struct buffer term;
 	uint32_t position; /* continues from field to field, as in Redis */
 	/* Of the current field: */
@@ -265,7 +266,7 @@ add_vector(struct addition *add, struct source *source, struct error *err)
 }
 
 static void
-add_failure(struct addition *add, struct slice cause, const char *problem)
+add_reason(struct addition *add, struct slice cause, const char *problem)
 {
 	uint8_t suffix[2];
 	struct entry_name name = {.kind = SEGMENT_FAILURE,
@@ -275,8 +276,29 @@ add_failure(struct addition *add, struct slice cause, const char *problem)
 	buffer_printf(&add->term, ": %s", problem);
 	memcpy(segment_append(add->segment, &name, buffer_size(&add->term)),
 	    buffer_slice(&add->term).data, buffer_size(&add->term));
+}
+
+static void
+add_failure(struct addition *add, struct slice cause, const char *problem)
+{
+	add_reason(add, cause, problem);
 	add->record.is_failed = true;
 	add->record.word_count = 0;
+}
+
+/* FT.INFO shows the reason, so that a wrong DIM does not go unnoticed. */
+static void
+ignore_value(struct addition *add, const char *problem)
+{
+	struct entry_name name = {.kind = SEGMENT_IGNORED};
+
+	add->has_value = false;
+	if (add->has_ignored_value)
+		return;
+	add->has_ignored_value = true;
+	add_reason(add, add->field->name, problem);
+	u16_store(segment_append(add->segment, &name, POSTING_BYTES),
+	    (uint16_t)add->record.doc);
 }
 
 /*
@@ -292,13 +314,15 @@ add_optional_values(
 	const char *problem;
 
 	if (add->field->type == FIELD_VECTOR) {
-		if (add_vector(add, source, err) != NULL)
-			add->has_value = false;
-		return NULL;
+		problem = add_vector(add, source, err);
+	} else {
+		trial.segment = NULL;
+		problem =
+		    field_visit(source, add->field, add_value, &trial, err);
+		add->term = trial.term;
 	}
-	trial.segment = NULL;
-	problem = field_visit(source, add->field, add_value, &trial, err);
-	add->term = trial.term;
+	if (problem != NULL)
+		ignore_value(add, problem);
 	return problem == NULL && trial.has_value
 	    ? field_visit(source, add->field, add_value, add, err)
 	    : NULL;

@@ -17,6 +17,7 @@ enum segment_entry_kind {
 	SEGMENT_BYTE_CODES = 'b',
 	SEGMENT_CENTER = 'c',
 	SEGMENT_DOCUMENT_KEYS = 'd',
+	SEGMENT_IGNORED = 'e',
 	SEGMENT_FAILURE = 'f',
 	SEGMENT_POINTS = 'g',
 	SEGMENT_HEADER = 'h',

@@ -213,6 +213,31 @@ find_last_failure(const struct index *index, uint32_t *out)
 	return NULL;
 }
 
+/* Likewise for a document with a bad value in a field that FT.ALTER added. */
+static struct segment *
+find_last_ignored(const struct index *index, uint32_t *out, struct error *err)
+{
+	static const struct entry_name name = {.kind = SEGMENT_IGNORED};
+	const struct index_definition *definition = &index->definition;
+
+	if (!definition->fields[definition->field_count - 1].is_added)
+		return NULL;
+	for (size_t i = index->segment_count; i-- > 0;) {
+		struct segment *segment = index->segments[i];
+		struct slice docs = segment->is_damaged
+		    ? SLICE_EMPTY
+		    : segment_get(segment, &name, err);
+
+		while (docs.size >= POSTING_BYTES) {
+			docs.size -= POSTING_BYTES;
+			*out = u16_load(docs.data + docs.size);
+			if (doc_set_has(segment->indexed, *out))
+				return segment;
+		}
+	}
+	return NULL;
+}
+
 static void
 write_errors(struct info_map map, const struct index *index,
     const struct index_figures *figures, struct error *err)
@@ -222,6 +247,8 @@ write_errors(struct info_map map, const struct index *index,
 	uint32_t doc = 0;
 	struct segment *segment = find_last_failure(index, &doc);
 
+	if (segment == NULL)
+		segment = find_last_ignored(index, &doc, err);
 	add_count(&map, "indexing failures", figures->failures);
 	resp_write_bulk(add_name(&map, "last indexing error"),
 	    segment != NULL

@@ -84,6 +84,9 @@ check_space(struct segment_writer *writer, const struct segment *segment,
 		return err->code;
 	if (space.free_bytes >= floor_bytes + segment->memory_bytes)
 		return STATUS_OK;
+	if (writer->has_own_disk)
+		return error_set(err, STATUS_NO_SPACE,
+		    "the disk of the indexes is full; free some space");
 	return error_set(err, STATUS_NO_SPACE,
 	    "the disk is short, and the store needs %" PRIu64
 	    " free bytes to accept writes; free some space",
