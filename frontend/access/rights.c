@@ -315,12 +315,6 @@ rights_info(const struct user *user)
 }
 
 enum access
-rights_inspect(const struct user *user)
-{
-	return may_run(user, "info") ? ACCESS_GRANTED : ACCESS_NO_COMMAND;
-}
-
-enum access
 rights_list_indexes(const struct user *user, unsigned database)
 {
 	if (!may_run(user, "ft._list"))

@@ -93,9 +93,6 @@ enum access rights_info(const struct user *user);
 enum access
 rights_restrict_module_write(const struct user *user, struct command *command);
 
-/* Checks the permission for the node's status, which is that for INFO. */
-enum access rights_inspect(const struct user *user);
-
 /* Checks the permission for FT._LIST in a database. */
 enum access rights_list_indexes(const struct user *user, unsigned database);
 

@@ -230,7 +230,7 @@ resp_access_check(
 
 	*object = slice_of_string(command_set_name(number));
 	if (UNLIKELY((command->flags & CMD_AS_INFO) != 0))
-		return rights_inspect(user);
+		return rights_info(user);
 	/* Any user may run the commands that are needed to log in. */
 	if (!command_set_has(&user->commands, number))
 		return (command->flags & CMD_NO_AUTH) != 0 ? ACCESS_GRANTED
