@@ -43,7 +43,7 @@ meets_condition(const struct kvctl *kvctl, const struct frame_entry *entry)
 static enum status
 check_key(const struct kvctl *kvctl, struct error *err)
 {
-	/* Only GET tells the type. */
+	/* Only GET returns the type. */
 	bool needs_type = arguments_has(kvctl->arguments, OPTION_TTL);
 	const struct frame_request request = {
 	    .opcode = needs_type ? FRAME_OPCODE_GET : FRAME_OPCODE_STAT,

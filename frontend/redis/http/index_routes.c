@@ -30,7 +30,7 @@ read_notes(const struct bridged_call *bridged, struct slice *rest)
 	return name;
 }
 
-/* The errors of the FT commands have no codes, so the catalog tells. */
+/* The errors of the FT commands have no codes, so this asks the catalog. */
 static void
 refine_status(struct bridged_call *bridged, struct http_problem *problem)
 {
