@@ -33,7 +33,7 @@ struct paced_session {
 	} backlogs[BACKLOGS_MAX];
 	uint32_t scripted; /* the backlogs that its scripts have added to */
 	uint32_t awaited; /* those that hold it; 0: it is not in `held` */
-	uint64_t counted_ms; /* the metric has its wait up to then */
+	uint64_t held_ms; /* when its hold began */
 	/* The requests before this offset of the stream wait until `end_ms`. */
 	uint64_t input_end;
 	uint64_t end_ms;
@@ -74,20 +74,13 @@ may_wait(const struct paced_session *paced)
 }
 
 static void
-count_wait(struct paced_session *paced)
-{
-	uint64_t now_ms = loop_now_ms(paced->session->front->loop);
-
-	metrics_add(METRIC_PACING_MS, 0, 0, now_ms - paced->counted_ms);
-	paced->counted_ms = now_ms;
-}
-
-static void
 end_hold(struct paced_session *paced)
 {
 	if (paced == NULL || paced->awaited == 0)
 		return;
-	count_wait(paced);
+	metrics_observe(METRIC_PACING_TIME, 0, 0,
+	    (loop_now_ms(paced->session->front->loop) - paced->held_ms) *
+		1000000);
 	paced->awaited = 0;
 	LIST_REMOVE(paced, link);
 }
@@ -103,10 +96,8 @@ resume_sessions(void *context)
 	for (struct paced_session *paced = LIST_FIRST(&pacing->held);
 	     paced != NULL; paced = next) {
 		next = LIST_NEXT(paced, link);
-		if ((paced->awaited & backlogs) != 0 && may_wait(paced)) {
-			count_wait(paced);
+		if ((paced->awaited & backlogs) != 0 && may_wait(paced))
 			continue;
-		}
 		end_hold(paced);
 		session_wake(paced->session);
 	}
@@ -297,7 +288,7 @@ begin_hold(struct paced_session *paced, uint32_t backlogs)
 		return false;
 	if (paced->awaited == 0) {
 		metrics_add(METRIC_PACING_HOLDS, 0, 0, 1);
-		paced->counted_ms = now_ms;
+		paced->held_ms = now_ms;
 		LIST_INSERT_HEAD(&pacing->held, paced, link);
 	}
 	paced->awaited = backlogs;
