@@ -9,7 +9,6 @@
 #include "common/command/command.h"
 #include "common/codec/append.h"
 #include "common/types/elements.h"
-#include "frontend/http/http_value.h"
 #include "frontend/http/http_batch.h"
 #include "frontend/http/http_conditions.h"
 #include "frontend/http/http_edit_body.h"
