@@ -38,7 +38,7 @@ entry_map_find(const struct entry_map *map, const struct entry_name *name);
 
 /*
  * Returns the next entry from *position on whose name begins with the prefix,
- * and moves the position behind it. Returns NULL at the end.
+ * and advances the position past it. Returns NULL at the end.
  */
 const struct map_entry *entry_map_find_prefixed(const struct entry_map *map,
     const struct entry_name *prefix, size_t *position);

@@ -15,7 +15,7 @@
 
 /* Holds a UUID or a timestamp. Longer values are compared from the store. */
 #define SORT_PREFIX_BYTES 48U
-/* So many words seem to lie between two values of an array, as in Redis. */
+/* The distance between two values of an array, in words, as in Redis. */
 #define ARRAY_GAP_WORDS 100U
 /* Later gaps are of one word, so that every position fits in 24 bits. */
 #define GAPS_POSITION_MAX \
