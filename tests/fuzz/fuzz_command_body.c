@@ -1,6 +1,7 @@
 /*
  * The bodies of POST /-/command, and both directions of the bridge. A body of
  * strings is accepted if and only if jansson accepts it, with the same bytes.
+ * So is a pipeline of any values, and each of its items is reported once.
  * Any reply becomes valid JSON, and a head is encoded as it was decoded.
  */
 #include <jansson.h>
@@ -67,7 +68,7 @@ decode_body(struct slice body, bool is_list)
 	struct http_problem problem = {0};
 
 	if (command_body_decode(
-		body, is_list, compare_words, &comparison, &problem))
+		body, is_list, compare_words, NULL, &comparison, &problem))
 		/* jansson refuses large numbers and a byte-order mark. */
 		CHECK(comparison.parsed != NULL ||
 		    code == json_error_numeric_overflow ||
@@ -75,6 +76,34 @@ decode_body(struct slice body, bool is_list)
 	else
 		CHECK(problem.status == 400 &&
 		    (is_list || !is_array_of_strings(comparison.parsed)));
+	json_decref(comparison.parsed);
+}
+
+static void
+count_skipped(void *context, const struct http_problem *problem)
+{
+	CHECK(problem->status == 400);
+	((struct comparison *)context)->count++;
+}
+
+static void
+decode_pipeline(struct slice body)
+{
+	enum json_error_code code;
+	struct comparison comparison = {parse_json(body, &code), true, 0};
+	size_t count = json_array_size(comparison.parsed);
+	struct http_problem problem = {0};
+
+	if (!command_body_decode(body, true, compare_words, count_skipped,
+		&comparison, &problem))
+		CHECK(count == 0 || problem.status == 413);
+	else if (comparison.parsed != NULL)
+		CHECK(comparison.count == count);
+	else
+		/* jansson also refuses some escapes, and deep nesting. */
+		CHECK(code == json_error_numeric_overflow ||
+		    code == json_error_stack_overflow || body.data[0] == 0xef ||
+		    memmem(body.data, body.size, "\\u", 2) != NULL);
 	json_decref(comparison.parsed);
 }
 
@@ -130,6 +159,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		decode_body(input, i == 1);
 		convert_reply(input, i == 1);
 	}
+	decode_pipeline(input);
 	decode_head(input);
 	return 0;
 }

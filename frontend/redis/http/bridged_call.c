@@ -8,6 +8,7 @@
 #include "frontend/http/http_page.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_redirect.h"
+#include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/http/command_filter.h"
 #include "frontend/redis/http/error_status.h"
 #include "frontend/redis/protocol/resp_writer.h"
@@ -59,6 +60,20 @@ bridged_begin(struct bridged_call *bridged, struct slice key)
 		append_setup(bridged, "MULTI", SLICE_EMPTY);
 }
 
+static void
+join_slot(
+    struct bridged_call *bridged, const struct slice *words, uint32_t count)
+{
+	const struct resp_call call = {.command = resp_command_of(words, count),
+	    .arguments = words,
+	    .count = count,
+	    .database = bridged->head.database};
+
+	if (resp_command_takes(call.command, count))
+		bridged->slot =
+		    slot_join(bridged->slot, resp_shard_slot(&call));
+}
+
 bool
 bridged_add(struct bridged_call *bridged, const struct slice *words,
     uint32_t count, struct http_problem *problem)
@@ -68,12 +83,19 @@ bridged_add(struct bridged_call *bridged, const struct slice *words,
 	size_t before = buffer_size(&exchange->request);
 
 	append_command(bridged, words, count);
+	/* The TCP worker would close the connection. */
+	if (buffer_size(&exchange->request) - before > limit) {
+		exchange->request.end = exchange->request.start + before;
+		exchange->command_count--;
+		return http_problem_set_limit(
+		    problem, 413, "body", "a command", limit);
+	}
+	if (bridged->head.is_transaction)
+		join_slot(bridged, words, count);
 	/* The reply is QUEUED, and the result is part of that of EXEC. */
 	bridged->setup_count += bridged->head.is_transaction;
 	exchange->only_reads &= command_filter_only_reads(words, count);
-	/* The TCP worker would close the connection. */
-	return buffer_size(&exchange->request) - before <= limit ||
-	    http_problem_set_limit(problem, 413, "body", "a command", limit);
+	return true;
 }
 
 static void
@@ -155,6 +177,7 @@ reset_call(struct bridged_call *bridged, const struct http_call *call,
 	    http_request_declines_redirects(call->http);
 	bridged->reply_number = session_next_reply(call->session);
 	bridged->setup_count = bridged->conflict_count = 0;
+	bridged->slot = SLOT_NONE;
 	bridged->exchange.command_count = 0;
 	bridged->exchange.only_reads = true;
 }
@@ -207,14 +230,20 @@ bridged_check(struct bridged_call *bridged, struct slice replies,
 	error_status_set(problem, error.text, bridged->failure);
 	slot = error_status_moved_slot(error.text);
 	/* Without shards, the error is one that a script has made up. */
-	if (slot >= 0 && session->front->is_sharded) {
+	if (slot < 0 || !session->front->is_sharded)
+		return false;
+	/* No shard would run it, and each would redirect it to another. */
+	if (bridged->slot == SLOT_SEVERAL || bridged->slot == SLOT_EVERY) {
+		error_status_set(
+		    problem, slice_of_string(RESP_ERROR_CROSS_SLOT), STATUS_OK);
+	} else {
 		redirect->target =
 		    http_target_origin_form(buffer_slice(&bridged->target));
 		http_redirect_to_slot(session, slot, redirect, problem);
-		problem->outcome = HTTP_OUTCOME_NOT_APPLIED;
 		if (problem->redirect != NULL && bridged->declines_redirects)
 			problem->status = 421;
 	}
+	problem->outcome = HTTP_OUTCOME_NOT_APPLIED;
 	return false;
 }
 

@@ -42,6 +42,7 @@ struct bridged_call {
 	uint32_t reply_number;
 	uint32_t setup_count; /* the replies that only report success */
 	unsigned conflict_count;
+	int slot; /* of the keys of a transaction: common/shard/slot.h */
 	enum status failure; /* from the reply to BRIDGE_END */
 	struct buffer notes; /* for the route; empty at first */
 };
@@ -61,7 +62,7 @@ void bridged_call_close(struct bridged_call *bridged);
  */
 void bridged_begin(struct bridged_call *bridged, struct slice key);
 
-/* Adds a command of the table. Returns false if it is too large. */
+/* Adds a command of the table. One that is too large is refused, and not added. */
 bool bridged_add(struct bridged_call *bridged, const struct slice *words,
     uint32_t count, struct http_problem *problem);
 

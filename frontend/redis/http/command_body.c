@@ -15,7 +15,11 @@ struct decoder {
 	struct arena memory; /* of its words that are not part of the body */
 	struct buffer scratch;
 	size_t word_count; /* of all commands */
+	command_body_skip_fn *skip;
 };
+
+/* The characters that may follow a backslash, except u. */
+static const char escapes[] = "\"\\/bfnrt";
 
 static bool
 refuse_body(struct decoder *decoder, const char *expected)
@@ -59,14 +63,13 @@ consume_code_unit(struct slice *text)
 static bool
 decode_escape(struct slice *text, struct buffer *out)
 {
-	static const char letters[] = "\"\\/bfnrt";
 	const char *letter = text->size > 1
-	    ? memchr(letters, text->data[1], sizeof(letters) - 1)
+	    ? memchr(escapes, text->data[1], sizeof(escapes) - 1)
 	    : NULL;
 	int32_t code;
 
 	if (letter != NULL) {
-		buffer_append(out, &"\"\\/\b\f\n\r\t"[letter - letters], 1);
+		buffer_append(out, &"\"\\/\b\f\n\r\t"[letter - escapes], 1);
 		*text = text_behind(*text, 2);
 		return true;
 	}
@@ -169,6 +172,13 @@ consume_number(struct slice *text)
 }
 
 static bool
+consume_literal(struct slice *text)
+{
+	return text_take(text, "true") || text_take(text, "false") ||
+	    consume_number(text);
+}
+
+static bool
 decode_word(struct decoder *decoder, struct slice *out)
 {
 	struct slice rest;
@@ -178,8 +188,13 @@ decode_word(struct decoder *decoder, struct slice *out)
 	if (accept_token(decoder, "{"))
 		return decode_base64(decoder, out);
 	rest = decoder->rest;
-	if (!text_take(&rest, "true") && !text_take(&rest, "false") &&
-	    !consume_number(&rest))
+	/* JavaScript sends undefined and NaN so. Programs test for the text. */
+	if (text_take(&rest, "null"))
+		return http_problem_set_field(decoder->problem, 400, "body",
+		    "null args are not supported: one is at offset %zu of the "
+		    "body",
+		    decoder->body.size - decoder->rest.size);
+	if (!consume_literal(&rest))
 		return refuse_body(decoder, "a string, a number or a boolean");
 	*out = slice_of(decoder->rest.data, decoder->rest.size - rest.size);
 	decoder->rest = rest;
@@ -211,6 +226,94 @@ decode_command(struct decoder *decoder, command_body_fn *visit, void *context)
 	    : refuse_body(decoder, "a comma or ]");
 }
 
+/* Begins after the opening quote. JSON allows an unpaired surrogate. */
+static bool
+skip_string(struct slice *text)
+{
+	for (;;) {
+		(void)consume_plain(text);
+		if (text_take(text, "\""))
+			return true;
+		if (text->size < 2 || text->data[0] != '\\')
+			return false;
+		if (memchr(escapes, text->data[1], sizeof(escapes) - 1) != NULL)
+			*text = text_behind(*text, 2);
+		else if (consume_code_unit(text) < 0)
+			return false;
+	}
+}
+
+static bool
+skip_scalar(struct decoder *decoder)
+{
+	return accept_token(decoder, "\"")
+	    ? skip_string(&decoder->rest)
+	    : accept_token(decoder, "null") || consume_literal(&decoder->rest);
+}
+
+static bool
+skip_name(struct decoder *decoder)
+{
+	return accept_token(decoder, "\"") && skip_string(&decoder->rest) &&
+	    accept_token(decoder, ":");
+}
+
+/* The scratch buffer has a byte for each open container, set for an object. */
+static bool
+is_in_object(const struct decoder *decoder)
+{
+	struct slice open = buffer_slice(&decoder->scratch);
+
+	return open.size > 0 && open.data[open.size - 1] != 0;
+}
+
+/* Passes over any JSON value. Returns false if it is not well-formed. */
+static bool
+skip_value(struct decoder *decoder)
+{
+	struct buffer *open = &decoder->scratch;
+
+	buffer_clear(open, SIZE_MAX);
+	for (;;) {
+		bool is_object;
+
+		if (is_in_object(decoder) && !skip_name(decoder))
+			return false;
+		is_object = accept_token(decoder, "{");
+		if (!is_object && !accept_token(decoder, "[")) {
+			if (!skip_scalar(decoder))
+				return false;
+		} else if (!accept_token(decoder, is_object ? "}" : "]")) {
+			buffer_append_byte(open, is_object);
+			continue;
+		}
+		while (buffer_size(open) > 0 &&
+		    accept_token(decoder, is_in_object(decoder) ? "}" : "]"))
+			open->end--;
+		if (buffer_size(open) == 0)
+			return true;
+		if (!accept_token(decoder, ","))
+			return false;
+	}
+}
+
+static bool
+decode_item(struct decoder *decoder, command_body_fn *visit, void *context)
+{
+	struct slice start = decoder->rest;
+
+	if (decode_command(decoder, visit, context))
+		return true;
+	if (decoder->skip == NULL ||
+	    decoder->word_count > COMMAND_BODY_WORDS_MAX)
+		return false;
+	decoder->rest = start;
+	if (!skip_value(decoder))
+		return refuse_body(decoder, "valid JSON in UTF-8");
+	decoder->skip(context, decoder->problem);
+	return true;
+}
+
 static bool
 decode_list(struct decoder *decoder, command_body_fn *visit, void *context)
 {
@@ -222,7 +325,7 @@ decode_list(struct decoder *decoder, command_body_fn *visit, void *context)
 		if (++count > COMMAND_BODY_COMMANDS_MAX)
 			return refuse_count(
 			    decoder, "commands", COMMAND_BODY_COMMANDS_MAX);
-		if (!decode_command(decoder, visit, context))
+		if (!decode_item(decoder, visit, context))
 			return false;
 	} while (accept_token(decoder, ","));
 	return accept_token(decoder, "]") ||
@@ -231,10 +334,12 @@ decode_list(struct decoder *decoder, command_body_fn *visit, void *context)
 
 bool
 command_body_decode(struct slice body, bool is_list, command_body_fn *visit,
-    void *context, struct http_problem *problem)
+    command_body_skip_fn *skip, void *context, struct http_problem *problem)
 {
-	struct decoder decoder = {
-	    .body = body, .rest = http_json_unmarked(body), .problem = problem};
+	struct decoder decoder = {.skip = skip,
+	    .body = body,
+	    .rest = http_json_unmarked(body),
+	    .problem = problem};
 	bool is_valid = is_list ? decode_list(&decoder, visit, context)
 				: decode_command(&decoder, visit, context);
 

@@ -23,12 +23,17 @@
 typedef bool command_body_fn(void *context, const struct slice *words,
     uint32_t count, struct http_problem *problem);
 
+/* Gets the reason why an item of a list is invalid, or has been refused. */
+typedef void
+command_body_skip_fn(void *context, const struct http_problem *problem);
+
 /*
  * Decodes one command, or with `is_list` an array of at least one. Returns
  * false, and sets the problem, if the body is invalid. Some commands may have
- * been visited by then.
+ * been visited by then. With `skip`, a list may have any JSON values as items.
  */
-bool command_body_decode(struct slice body, bool is_list,
-    command_body_fn *visit, void *context, struct http_problem *problem);
+bool
+command_body_decode(struct slice body, bool is_list, command_body_fn *visit,
+    command_body_skip_fn *skip, void *context, struct http_problem *problem);
 
 #endif

@@ -10,6 +10,7 @@
 #include "frontend/redis/http/command_body.h"
 #include "frontend/redis/http/command_filter.h"
 #include "frontend/redis/protocol/reply_json.h"
+#include "frontend/redis/protocol/resp_writer.h"
 
 /* A refusal fails the whole request. */
 static bool
@@ -34,15 +35,29 @@ add_to_pipeline(void *context, const struct slice *words, uint32_t count,
 	struct buffer refusal = {0};
 	bool is_allowed = command_filter_allows(words, count, &refusal);
 
+	if (is_allowed && !bridged_add(bridged, words, count, problem))
+		return false;
 	varint_sized_append(&bridged->notes, buffer_slice(&refusal));
 	buffer_deinit(&refusal);
-	return !is_allowed || bridged_add(bridged, words, count, problem);
+	return true;
+}
+
+static void
+skip_in_pipeline(void *context, const struct http_problem *problem)
+{
+	struct bridged_call *bridged = context;
+	struct buffer refusal = {0};
+
+	resp_write_error(&refusal, "ERR %s", problem->detail);
+	varint_sized_append(&bridged->notes, buffer_slice(&refusal));
+	buffer_deinit(&refusal);
 }
 
 static bool
 build_commands(struct bridged_call *bridged, struct http_call *call)
 {
 	struct slice encoding = call->http->fields[HTTP_FIELD_UPSTASH_ENCODING];
+	bool is_pipeline = bridged->route == &pipeline_route;
 
 	if (encoding.size > 0 && !slice_is_word(encoding, "base64"))
 		return http_problem_set_field(&call->problem, 400,
@@ -52,8 +67,8 @@ build_commands(struct bridged_call *bridged, struct http_call *call)
 	bridged_begin(bridged, SLICE_EMPTY);
 	return command_body_decode(call->http->body,
 	    bridged->route != &command_route,
-	    bridged->route == &pipeline_route ? add_to_pipeline : add_command,
-	    bridged, &call->problem);
+	    is_pipeline ? add_to_pipeline : add_command,
+	    is_pipeline ? skip_in_pipeline : NULL, bridged, &call->problem);
 }
 
 static bool

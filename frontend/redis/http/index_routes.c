@@ -98,7 +98,7 @@ build_index(struct bridged_call *bridged, struct http_call *call)
 	bridged->head.is_resp3 = true;
 	bridged_begin(bridged, SLICE_EMPTY);
 	return bridged->verb == HTTP_VERB_PUT
-	    ? command_body_decode(call->http->body, false, add_creation,
+	    ? command_body_decode(call->http->body, false, add_creation, NULL,
 		  bridged, &call->problem)
 	    : bridged_add(bridged, words, 2, &call->problem);
 }
