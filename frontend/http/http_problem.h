@@ -25,6 +25,7 @@ enum http_outcome {
 	HTTP_OUTCOME_NONE, /* it was no write, or one that was refused */
 	HTTP_OUTCOME_NOT_APPLIED,
 	HTTP_OUTCOME_UNKNOWN,
+	HTTP_OUTCOME_APPLIED, /* but its result is too large to send */
 };
 
 #define HTTP_ORIGIN_BYTES (sizeof("https://") + SHARD_ADDRESS_BYTES)

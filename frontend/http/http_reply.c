@@ -346,6 +346,7 @@ problem_write(
 	static const char *const outcomes[] = {
 	    [HTTP_OUTCOME_NOT_APPLIED] = "not applied",
 	    [HTTP_OUTCOME_UNKNOWN] = "unknown",
+	    [HTTP_OUTCOME_APPLIED] = "applied",
 	};
 
 	buffer_printf(body, "{\"title\":\"%s\",\"status\":%u,\"detail\":",

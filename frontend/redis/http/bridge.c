@@ -7,6 +7,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
+#include "common/base/memory_budget.h"
 #include "common/base/text.h"
 #include "common/command/limits.h"
 #include "common/loop/loop.h"
@@ -14,6 +15,7 @@
 #include "frontend/core/bridge_port.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/session_memory.h"
+#include "frontend/redis/http/reply_scanner.h"
 #include "frontend/redis/protocol/bridge_format.h"
 
 /* How often a request looks for a worker, or a large reply for memory. */
@@ -25,7 +27,14 @@
 /* The number of links that may hold over LARGE_REPLY_BYTES of replies. */
 #define LARGE_LINKS_MAX 2U
 
+/* Twice the largest value. */
+#define REPLIES_BYTES_MAX (32U << 20)
+
+/* Other large replies wait while a link discards, so that must end too. */
+#define DISCARDED_BYTES_MAX (512U << 20)
+
 #define RECEIVE_BYTES_MIN 4096U
+#define RECEIVE_BYTES_MAX (1U << 20)
 
 struct bridge_link {
 	struct bridge *bridge;
@@ -37,8 +46,7 @@ struct bridge_link {
 	/* Of its exchange, which is NULL while the link is idle: */
 	struct bridge_exchange *exchange;
 	size_t sent_bytes;
-	size_t scanned_bytes;
-	uint64_t awaited_tokens;
+	struct reply_scanner scanner;
 	bool is_accepted;
 	bool is_large;
 	bool is_paused; /* until it may be large */
@@ -60,6 +68,12 @@ struct bridge {
 };
 
 static void on_link_ready(void *context, unsigned ready);
+
+size_t
+bridge_reply_bytes_max(void)
+{
+	return memory_budget(BUDGET_BRIDGED_REPLIES, REPLIES_BYTES_MAX);
+}
 
 /* Links */
 
@@ -234,8 +248,11 @@ begin_exchange(struct bridge_link *link, struct bridge_exchange *exchange)
 {
 	link->exchange = exchange;
 	link->was_used = true;
-	link->sent_bytes = link->scanned_bytes = 0;
-	link->awaited_tokens = exchange->command_count + 1;
+	link->sent_bytes = 0;
+	link->scanner =
+	    (struct reply_scanner){.bytes_max = bridge_reply_bytes_max(),
+		.awaited_replies = exchange->command_count + 1,
+		.awaits_exec = exchange->ends_with_exec};
 	link->is_accepted = false;
 	exchange->link = link;
 	buffer_clear(&exchange->replies, LARGE_REPLY_BYTES);
@@ -263,20 +280,9 @@ scan_replies(struct bridge_link *link)
 {
 	enum resp_read read =
 	    link->is_accepted ? RESP_READ_OK : scan_acceptance(link);
-	struct slice all = buffer_slice(&link->exchange->replies);
-	struct slice rest = text_behind(all, link->scanned_bytes);
-	struct resp_token token = {0};
 
-	while (read == RESP_READ_OK && link->awaited_tokens > 0) {
-		read = resp_reply_next(&rest, &token);
-		if (read != RESP_READ_OK)
-			break;
-		link->awaited_tokens += resp_token_elements(&token) - 1;
-	}
-	link->scanned_bytes = all.size - rest.size;
-	/* A worker that ends the connection may send one more error. */
-	return read == RESP_READ_OK && (token.type != ':' || rest.size > 0)
-	    ? RESP_READ_MALFORMED
+	return read == RESP_READ_OK
+	    ? reply_scanner_scan(&link->scanner, &link->exchange->replies)
 	    : read;
 }
 
@@ -304,10 +310,11 @@ await_more(struct bridge_link *link)
 {
 	size_t size = buffer_size(&link->exchange->replies);
 
-	if (size > BRIDGE_REPLIES_BYTES_MAX) {
+	if (link->scanner.discarded_bytes > DISCARDED_BYTES_MAX) {
 		link->exchange->may_have_run = true;
 		fail_exchange(abort_link(link), STATUS_LIMITED,
-		    "the reply exceeds 32 MiB: request it in parts");
+		    "the results are far too large, and later commands may not "
+		    "have run: request less at a time");
 	} else if (size > LARGE_REPLY_BYTES && !link->is_large &&
 	    !claim_memory(link)) {
 		link->is_paused = true;
@@ -322,7 +329,9 @@ receive_replies(struct bridge_link *link)
 {
 	struct bridge_exchange *exchange = link->exchange;
 	struct buffer *replies = &exchange->replies;
-	size_t room = u64_max(RECEIVE_BYTES_MIN, buffer_size(replies));
+	size_t expected = buffer_size(replies) + link->scanner.skipped_bytes;
+	size_t room = u64_min(u64_max(RECEIVE_BYTES_MIN, expected),
+	    link->is_large ? RECEIVE_BYTES_MAX : LARGE_REPLY_BYTES);
 	ssize_t size = recv(link->fd, buffer_reserve(replies, room), room, 0);
 
 	if (size < 0 && (errno == EAGAIN || errno == EINTR))

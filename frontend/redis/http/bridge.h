@@ -16,8 +16,6 @@
 #include "common/base/status.h"
 
 #define BRIDGE_LINKS_MAX 128U
-/* Of all replies to a request. Twice the largest value. */
-#define BRIDGE_REPLIES_BYTES_MAX (32U << 20)
 
 struct bridge;
 struct bridge_link;
@@ -31,10 +29,11 @@ struct bridge_exchange {
 	struct buffer request;
 	uint32_t command_count;
 	bool only_reads;
+	bool ends_with_exec;
 	void (*on_done)(struct bridge_exchange *exchange); /* may free it */
 	/* The result: */
-	struct buffer replies; /* after BRIDGE_ACCEPTED */
-	struct error error; /* UNAVAILABLE, or LIMITED for too large a reply */
+	struct buffer replies; /* after BRIDGE_ACCEPTED; see reply_scanner.h */
+	struct error error; /* UNAVAILABLE, or LIMITED for endless replies */
 	bool may_have_run;
 	/* The bridge's own: */
 	struct bridge_link *link;
@@ -42,6 +41,9 @@ struct bridge_exchange {
 	uint64_t deadline_ms;
 	TAILQ_ENTRY(bridge_exchange) queue_link;
 };
+
+/* Returns the limit of a request's replies, and of the JSON made of them. */
+size_t bridge_reply_bytes_max(void);
 
 struct bridge *bridge_create(struct front *front);
 

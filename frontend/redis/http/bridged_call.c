@@ -11,6 +11,8 @@
 #include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/http/command_filter.h"
 #include "frontend/redis/http/error_status.h"
+#include "frontend/redis/http/reply_scanner.h"
+#include "frontend/redis/protocol/reply_json.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/write_client/write_client.h"
 
@@ -201,6 +203,7 @@ bridged_call_run(const struct bridged_route *route, struct http_call *call,
 		clear_request(bridged);
 		return answer;
 	}
+	bridged->exchange.ends_with_exec = bridged->head.is_transaction;
 	if (bridged->head.is_transaction)
 		append_command(
 		    bridged, &(struct slice){(uint8_t *)"EXEC", 4}, 1);
@@ -228,6 +231,8 @@ bridged_check(struct bridged_call *bridged, struct slice replies,
 	if (!resp_reply_expect(&replies, '-', &error))
 		return true;
 	error_status_set(problem, error.text, bridged->failure);
+	if (problem->outcome == HTTP_OUTCOME_APPLIED)
+		problem->limit = bridge_reply_bytes_max();
 	slot = error_status_moved_slot(error.text);
 	/* Without shards, the error is one that a script has made up. */
 	if (slot < 0 || !session->front->is_sharded)
@@ -247,6 +252,18 @@ bridged_check(struct bridged_call *bridged, struct slice replies,
 	return false;
 }
 
+bool
+bridged_check_size(
+    struct slice reply, bool is_base64, struct http_problem *problem)
+{
+	if (reply_json_fits(reply, is_base64, bridge_reply_bytes_max()))
+		return true;
+	error_status_set(
+	    problem, slice_of_string(REPLY_TOO_LARGE_ERROR), STATUS_OK);
+	problem->limit = bridge_reply_bytes_max();
+	return false;
+}
+
 struct buffer *
 bridged_body(struct bridged_call *bridged)
 {
@@ -259,6 +276,8 @@ bridged_send_body(struct bridged_call *bridged, const struct http_reply *reply)
 {
 	struct buffer *body = &bridged->tools->aside;
 
+	/* Otherwise the copy below would be the third. */
+	buffer_clear(&bridged->exchange.replies, KEPT_BYTES);
 	buffer_append_byte(body, '\n');
 	http_reply_body(reply, buffer_slice(body));
 	buffer_clear(body, HTTP_PAGE_BYTES);
@@ -320,7 +339,7 @@ set_failure(const struct bridged_call *bridged,
 {
 	if (result->status == STATUS_LIMITED) {
 		http_problem_set(problem, 409, "%s", result->reason);
-		problem->limit = BRIDGE_REPLIES_BYTES_MAX;
+		problem->limit = bridge_reply_bytes_max();
 		problem->outcome = HTTP_OUTCOME_UNKNOWN;
 	} else if (bridged->exchange.only_reads) {
 		http_problem_set(problem, 503, "%s", result->reason);

@@ -70,10 +70,14 @@ bool bridged_add(struct bridged_call *bridged, const struct slice *words,
 bool bridged_check(struct bridged_call *bridged, struct slice replies,
     struct http_problem *problem);
 
+/* Returns true, or sets the problem if the JSON would be too large. */
+bool bridged_check_size(
+    struct slice reply, bool is_base64, struct http_problem *problem);
+
 /* Returns an empty buffer for the body of a response. */
 struct buffer *bridged_body(struct bridged_call *bridged);
 
-/* Sends that body with the status 200. Always returns true. */
+/* Frees the replies, and sends that body with the status 200. Always true. */
 bool
 bridged_send_body(struct bridged_call *bridged, const struct http_reply *reply);
 

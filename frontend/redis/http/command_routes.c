@@ -9,6 +9,7 @@
 #include "common/codec/append.h"
 #include "frontend/redis/http/command_body.h"
 #include "frontend/redis/http/command_filter.h"
+#include "frontend/redis/http/reply_scanner.h"
 #include "frontend/redis/protocol/reply_json.h"
 #include "frontend/redis/protocol/resp_writer.h"
 
@@ -81,11 +82,28 @@ static bool
 respond_to_command(struct bridged_call *bridged, struct slice replies,
     const struct http_reply *reply, struct http_problem *problem)
 {
-	if (!bridged_check(bridged, replies, problem))
+	if (!bridged_check(bridged, replies, problem) ||
+	    !bridged_check_size(replies, wants_base64(bridged), problem))
 		return false;
 	reply_json_append(
 	    bridged_body(bridged), replies, wants_base64(bridged));
 	return bridged_send_body(bridged, reply);
+}
+
+static void
+append_item(struct buffer *body, struct slice item, bool is_base64)
+{
+	size_t limit = bridge_reply_bytes_max();
+	size_t room = limit > buffer_size(body) ? limit - buffer_size(body) : 0;
+	struct buffer error = {0};
+
+	if (item.size > REPLY_KEPT_BYTES &&
+	    !reply_json_fits(item, is_base64, room)) {
+		reply_substitute_append(&error, item);
+		item = buffer_slice(&error);
+	}
+	reply_json_append(body, item, is_base64);
+	buffer_deinit(&error);
 }
 
 static bool
@@ -101,7 +119,7 @@ respond_with_list(struct bridged_call *bridged, struct slice replies,
 		if (!varint_sized_take(&refusals, &item) || item.size == 0)
 			CHECK(resp_reply_take(&replies, &item));
 		buffer_append_byte(body, buffer_size(body) == 0 ? '[' : ',');
-		reply_json_append(body, item, wants_base64(bridged));
+		append_item(body, item, wants_base64(bridged));
 	}
 	buffer_append_byte(body, ']');
 	return bridged_send_body(bridged, reply);

@@ -3,6 +3,7 @@
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
 #include "common/codec/key_slot.h"
+#include "frontend/redis/http/reply_scanner.h"
 #include "frontend/redis/protocol/bridge_format.h"
 
 /* Any other code is the client's mistake, and a 400. */
@@ -15,6 +16,7 @@ static const struct {
     {"NOPERM", 403, HTTP_OUTCOME_NONE},
     {"WRONGTYPE", 409, HTTP_OUTCOME_NONE},
     {"CROSSSLOT", 409, HTTP_OUTCOME_NONE},
+    {REPLY_TOO_LARGE, 409, HTTP_OUTCOME_APPLIED},
     {BRIDGE_UNMET, 412, HTTP_OUTCOME_NOT_APPLIED},
     {"LOADING", 503, HTTP_OUTCOME_NOT_APPLIED},
     {"CLUSTERDOWN", 503, HTTP_OUTCOME_NOT_APPLIED},

@@ -61,7 +61,7 @@ check_reply(struct bridged_call *bridged, struct slice replies,
     struct http_problem *problem)
 {
 	if (bridged_check(bridged, replies, problem))
-		return true;
+		return bridged_check_size(replies, false, problem);
 	if (problem->status == 400)
 		refine_status(bridged, problem);
 	return false;

@@ -1,5 +1,5 @@
 $(call library,frontend/redis/http,\
     bridge.c bridged_call.c bridged_routes.c command_body.c command_filter.c \
     command_routes.c document_routes.c error_status.c index_routes.c \
-    status_route.c,\
+    reply_scanner.c status_route.c,\
     frontend/http frontend/redis frontend/redis/protocol frontend/search/request,)

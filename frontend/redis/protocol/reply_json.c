@@ -1,5 +1,6 @@
 #include "frontend/redis/protocol/reply_json.h"
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/codec/base64.h"
 #include "common/codec/decimal.h"
@@ -9,6 +10,9 @@
 #define NOT_TEXT                                                      \
 	"ERR the command has run, but its result is not UTF-8: read " \
 	"result_b64, or send the header Upstash-Encoding: base64"
+
+/* A control character becomes \u0000. */
+#define ESCAPE_BYTES_MAX 6U
 
 enum string_form {
 	STRINGS_EXACT, /* one that is not UTF-8 fails the conversion */
@@ -141,6 +145,41 @@ reply_json_append(struct buffer *out, struct slice reply, bool is_base64)
 		(void)append_value(out, reply, STRINGS_BASE64);
 	}
 	buffer_append_byte(out, '}');
+}
+
+bool
+reply_json_fits(struct slice reply, bool is_base64, size_t room)
+{
+	size_t as_text = reply.size;
+	size_t as_base64 = reply.size;
+	bool needs_base64 = is_base64;
+	struct resp_token token;
+
+	if (reply.size <= room / ESCAPE_BYTES_MAX)
+		return true;
+	while (resp_reply_next(&reply, &token) == RESP_READ_OK) {
+		size_t size = token.text.size;
+		size_t escaped;
+
+		if (token.type == '-') {
+			escaped =
+			    size * ESCAPE_BYTES_MAX + sizeof("{'error':}");
+			as_text += escaped;
+			as_base64 += escaped;
+			continue;
+		}
+		as_base64 += size / 3;
+		if (is_base64)
+			continue;
+		if (json_text_measure(token.text, &escaped)) {
+			as_text += escaped - size;
+		} else {
+			as_text += size / 3;
+			needs_base64 = true;
+		}
+	}
+	return u64_max(is_base64 ? 0 : as_text, needs_base64 ? as_base64 : 0) <=
+	    room;
 }
 
 void

@@ -23,6 +23,12 @@
  */
 void reply_json_append(struct buffer *out, struct slice reply, bool is_base64);
 
+/*
+ * Returns true if the JSON of a reply takes at most about `room` bytes, in any
+ * of these forms. Escapes can make it six times as large as the reply.
+ */
+bool reply_json_fits(struct slice reply, bool is_base64, size_t room);
+
 /* Appends {"NAME":...}, or {"NAME_b64":...} with all strings encoded. */
 void
 reply_json_append_as(struct buffer *out, const char *name, struct slice reply);
