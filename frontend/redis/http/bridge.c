@@ -1,6 +1,7 @@
 #include "frontend/redis/http/bridge.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -11,6 +12,7 @@
 #include "common/base/text.h"
 #include "common/command/limits.h"
 #include "common/loop/loop.h"
+#include "common/net/stream.h"
 #include "common/worker/settings.h"
 #include "frontend/core/bridge_port.h"
 #include "frontend/core/session/session.h"
@@ -24,9 +26,6 @@
 /* A link that was idle for one to two such periods is closed. */
 #define IDLE_MS 5000U
 
-/* The number of links that may hold over LARGE_REPLY_BYTES of replies. */
-#define LARGE_LINKS_MAX 2U
-
 /* Twice the largest value. */
 #define REPLIES_BYTES_MAX (32U << 20)
 
@@ -35,6 +34,26 @@
 
 #define RECEIVE_BYTES_MIN 4096U
 #define RECEIVE_BYTES_MAX (1U << 20)
+
+/*
+ * Writes can wait for long: in a pause, for scripts, or for pacing. Reads can
+ * wait for a majority or an index, which is when the status is wanted.
+ */
+enum lane_kind {
+	LANE_STATUS,
+	LANE_READS,
+	LANE_WRITES,
+	LANE_COUNT
+};
+
+static const unsigned links_max[LANE_COUNT] = {
+    [LANE_STATUS] = 8, [LANE_READS] = 128, [LANE_WRITES] = 128};
+
+struct lane {
+	TAILQ_HEAD(, bridge_exchange) queue;
+	unsigned busy_count;
+	bool has_large_link; /* one with over LARGE_REPLY_BYTES of replies */
+};
 
 struct bridge_link {
 	struct bridge *bridge;
@@ -58,10 +77,10 @@ struct bridge {
 	struct front *front;
 	unsigned worker; /* the TCP worker for new links */
 	unsigned link_count;
-	unsigned large_count;
+	int fd_end; /* the descriptors from here on are kept for files */
 	struct link_list idle; /* the last one used is first */
 	struct link_list paused;
-	TAILQ_HEAD(, bridge_exchange) queue;
+	struct lane lanes[LANE_COUNT];
 	struct loop_task dispatch;
 	struct loop_timer *retry_timer;
 	struct loop_timer *idle_timer;
@@ -73,6 +92,14 @@ size_t
 bridge_reply_bytes_max(void)
 {
 	return memory_budget(BUDGET_BRIDGED_REPLIES, REPLIES_BYTES_MAX);
+}
+
+static struct lane *
+lane_of(struct bridge *bridge, const struct bridge_exchange *exchange)
+{
+	if (exchange->is_status)
+		return &bridge->lanes[LANE_STATUS];
+	return &bridge->lanes[exchange->only_reads ? LANE_READS : LANE_WRITES];
 }
 
 /* Links */
@@ -97,9 +124,12 @@ choose_next_worker(struct bridge *bridge)
 	    (unsigned)settings_u64(bridge->front->settings, "tcp_workers");
 }
 
-/* Links are spread over the workers. Returns NULL if the next one is down. */
+/*
+ * Links are spread over the workers. Returns NULL if the next one is down, or
+ * if descriptors are short. Even then, each lane gets one link.
+ */
 static struct bridge_link *
-open_link(struct bridge *bridge)
+open_link(struct bridge *bridge, const struct lane *lane)
 {
 	struct bridge_link *link;
 	int fd;
@@ -108,6 +138,10 @@ open_link(struct bridge *bridge)
 	fd = bridge_port_connect(bridge->front, bridge->worker);
 	if (fd < 0)
 		return NULL;
+	if (fd >= bridge->fd_end && lane->busy_count > 0) {
+		close(fd);
+		return NULL;
+	}
 	link = mem_new(sizeof(*link));
 	link->bridge = bridge;
 	link->fd = fd;
@@ -125,12 +159,15 @@ release_link(struct bridge_link *link)
 {
 	struct bridge_exchange *exchange = link->exchange;
 	struct bridge *bridge = link->bridge;
+	struct lane *lane = lane_of(bridge, exchange);
 
 	if (link->is_paused)
 		TAILQ_REMOVE(&bridge->paused, link, list_link);
-	if (link->is_large || !TAILQ_EMPTY(&bridge->queue))
+	if (link->is_large || !TAILQ_EMPTY(&lane->queue))
 		loop_defer(bridge->front->loop, &bridge->dispatch);
-	bridge->large_count -= link->is_large;
+	if (link->is_large)
+		lane->has_large_link = false;
+	lane->busy_count--;
 	link->is_large = link->is_paused = false;
 	link->exchange = NULL;
 	exchange->link = NULL;
@@ -222,7 +259,8 @@ on_link_lost(struct bridge_link *link)
 	}
 	*start_byte(exchange) = BRIDGE_START_CONFIRMED;
 	exchange->is_queued = true;
-	TAILQ_INSERT_HEAD(&bridge->queue, exchange, queue_link);
+	TAILQ_INSERT_HEAD(
+	    &lane_of(bridge, exchange)->queue, exchange, queue_link);
 	retry_soon(bridge);
 }
 
@@ -247,6 +285,7 @@ static void
 begin_exchange(struct bridge_link *link, struct bridge_exchange *exchange)
 {
 	link->exchange = exchange;
+	lane_of(link->bridge, exchange)->busy_count++;
 	link->was_used = true;
 	link->sent_bytes = 0;
 	link->scanner =
@@ -294,14 +333,13 @@ static bool
 claim_memory(struct bridge_link *link)
 {
 	struct session *session = link->exchange->session;
-	struct bridge *bridge = link->bridge;
+	struct lane *lane = lane_of(link->bridge, link->exchange);
 
-	if (bridge->large_count == LARGE_LINKS_MAX ||
+	if (lane->has_large_link ||
 	    (session->stream != NULL &&
 		!session_reserve_reply(session, LARGE_REPLY_BYTES + 1)))
 		return false;
-	link->is_large = true;
-	bridge->large_count++;
+	link->is_large = lane->has_large_link = true;
 	return true;
 }
 
@@ -365,7 +403,7 @@ on_link_ready(void *context, unsigned ready)
 		send_request(link);
 }
 
-/* The queue */
+/* The queues */
 
 static void
 resume_paused(struct bridge *bridge)
@@ -385,32 +423,33 @@ resume_paused(struct bridge *bridge)
 }
 
 static struct bridge_link *
-find_link(struct bridge *bridge)
+find_link(struct bridge *bridge, enum lane_kind kind)
 {
 	struct bridge_link *link = TAILQ_FIRST(&bridge->idle);
 
+	if (bridge->lanes[kind].busy_count == links_max[kind])
+		return NULL;
 	if (link == NULL)
-		return bridge->link_count < BRIDGE_LINKS_MAX ? open_link(bridge)
-							     : NULL;
+		return open_link(bridge, &bridge->lanes[kind]);
 	TAILQ_REMOVE(&bridge->idle, link, list_link);
 	return link;
 }
 
 static void
-dispatch_queue(void *context)
+dispatch_lane(struct bridge *bridge, enum lane_kind kind)
 {
-	struct bridge *bridge = context;
 	uint64_t now_ms = loop_now_ms(bridge->front->loop);
+	struct lane *lane = &bridge->lanes[kind];
 	struct bridge_exchange *exchange;
 
-	resume_paused(bridge);
-	while ((exchange = TAILQ_FIRST(&bridge->queue)) != NULL) {
+	while ((exchange = TAILQ_FIRST(&lane->queue)) != NULL) {
 		bool is_late = now_ms >= exchange->deadline_ms;
-		struct bridge_link *link = is_late ? NULL : find_link(bridge);
+		struct bridge_link *link =
+		    is_late ? NULL : find_link(bridge, kind);
 
 		if (link == NULL && !is_late)
 			break;
-		TAILQ_REMOVE(&bridge->queue, exchange, queue_link);
+		TAILQ_REMOVE(&lane->queue, exchange, queue_link);
 		exchange->is_queued = false;
 		if (link != NULL)
 			begin_exchange(link, exchange);
@@ -418,7 +457,19 @@ dispatch_queue(void *context)
 			fail_exchange(exchange, STATUS_UNAVAILABLE,
 			    "no TCP worker has accepted the command in time");
 	}
-	if (!TAILQ_EMPTY(&bridge->queue) || !TAILQ_EMPTY(&bridge->paused))
+	if (!TAILQ_EMPTY(&lane->queue))
+		retry_soon(bridge);
+}
+
+static void
+dispatch_queues(void *context)
+{
+	struct bridge *bridge = context;
+
+	resume_paused(bridge);
+	for (enum lane_kind kind = 0; kind < LANE_COUNT; kind++)
+		dispatch_lane(bridge, kind);
+	if (!TAILQ_EMPTY(&bridge->paused))
 		retry_soon(bridge);
 }
 
@@ -434,7 +485,8 @@ bridge_start(struct bridge *bridge, struct bridge_exchange *exchange)
 	exchange->deadline_ms =
 	    loop_now_ms(front->loop) + front->limits.park_ms;
 	exchange->is_queued = true;
-	TAILQ_INSERT_TAIL(&bridge->queue, exchange, queue_link);
+	TAILQ_INSERT_TAIL(
+	    &lane_of(bridge, exchange)->queue, exchange, queue_link);
 	loop_defer(front->loop, &bridge->dispatch);
 }
 
@@ -442,7 +494,8 @@ void
 bridge_cancel(struct bridge *bridge, struct bridge_exchange *exchange)
 {
 	if (exchange->is_queued)
-		TAILQ_REMOVE(&bridge->queue, exchange, queue_link);
+		TAILQ_REMOVE(
+		    &lane_of(bridge, exchange)->queue, exchange, queue_link);
 	exchange->is_queued = false;
 	if (exchange->link != NULL)
 		(void)abort_link(exchange->link);
@@ -455,14 +508,16 @@ bridge_create(struct front *front)
 	const char *name = settings_string(front->settings, "name");
 
 	bridge->front = front;
+	bridge->fd_end = (int)net_connections_max(UINT_MAX);
 	bridge->worker = (unsigned)strtoul(strrchr(name, '-') + 1, NULL, 10);
 	TAILQ_INIT(&bridge->idle);
 	TAILQ_INIT(&bridge->paused);
-	TAILQ_INIT(&bridge->queue);
+	for (size_t i = 0; i < LANE_COUNT; i++)
+		TAILQ_INIT(&bridge->lanes[i].queue);
 	bridge->dispatch =
-	    (struct loop_task){.run = dispatch_queue, .context = bridge};
+	    (struct loop_task){.run = dispatch_queues, .context = bridge};
 	bridge->retry_timer =
-	    loop_timer_create(front->loop, dispatch_queue, bridge);
+	    loop_timer_create(front->loop, dispatch_queues, bridge);
 	bridge->idle_timer =
 	    loop_timer_create(front->loop, on_idle_check, bridge);
 	return bridge;

@@ -5,7 +5,8 @@
  * Failure    A request is sent again only if it has not run, or only reads. It
  *            fails if no worker has accepted it within limits.park_timeout.
  * Threads    All on the loop's thread.
- * Limits     BRIDGE_LINKS_MAX requests run at a time, and the others wait.
+ * Limits     Writes, reads and requests for the status each have their own
+ *            number of links, and wait only for those.
  */
 #ifndef FRONTEND_REDIS_HTTP_BRIDGE_H
 #define FRONTEND_REDIS_HTTP_BRIDGE_H
@@ -14,8 +15,6 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
-
-#define BRIDGE_LINKS_MAX 128U
 
 struct bridge;
 struct bridge_link;
@@ -29,6 +28,7 @@ struct bridge_exchange {
 	struct buffer request;
 	uint32_t command_count;
 	bool only_reads;
+	bool is_status;
 	bool ends_with_exec;
 	void (*on_done)(struct bridge_exchange *exchange); /* may free it */
 	/* The result: */

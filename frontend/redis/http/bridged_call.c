@@ -182,6 +182,7 @@ reset_call(struct bridged_call *bridged, const struct http_call *call,
 	bridged->slot = SLOT_NONE;
 	bridged->exchange.command_count = 0;
 	bridged->exchange.only_reads = true;
+	bridged->exchange.is_status = false;
 }
 
 enum answer

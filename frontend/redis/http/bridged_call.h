@@ -62,7 +62,7 @@ void bridged_call_close(struct bridged_call *bridged);
  */
 void bridged_begin(struct bridged_call *bridged, struct slice key);
 
-/* Adds a command of the table. One that is too large is refused, and not added. */
+/* Adds a command of the table. One that is too large is refused instead. */
 bool bridged_add(struct bridged_call *bridged, const struct slice *words,
     uint32_t count, struct http_problem *problem);
 

@@ -8,7 +8,11 @@ build_status(struct bridged_call *bridged, struct http_call *call)
 	const struct slice name = slice_of_string("KV.STATUS");
 
 	bridged_begin(bridged, SLICE_EMPTY);
-	return bridged_add(bridged, &name, 1, &call->problem);
+	if (!bridged_add(bridged, &name, 1, &call->problem))
+		return false;
+	/* The table marks only commands on data as reads. */
+	bridged->exchange.only_reads = bridged->exchange.is_status = true;
+	return true;
 }
 
 static bool
