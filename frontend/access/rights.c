@@ -10,6 +10,8 @@
 #include "frontend/access/stored_rules.h"
 #include "frontend/access/user.h"
 
+#define SETS_DEADLINE (COMMAND_EXPIRY_RELATIVE | COMMAND_EXPIRY_ABSOLUTE)
+
 const char *
 access_text(enum access access)
 {
@@ -181,6 +183,7 @@ may_discard(const struct user *user)
 	return may_run(user, "del") || may_run(user, "set");
 }
 
+/* A module's write command, such as JSON.SET, cannot set a deadline. */
 static bool
 may_write_module(const struct user *user, const struct command *command)
 {
@@ -188,7 +191,9 @@ may_write_module(const struct user *user, const struct command *command)
 	    ? value_module(command_put_type(command))
 	    : NULL;
 
-	return module != NULL && may_run(user, module->write_command);
+	return module != NULL && may_run(user, module->write_command) &&
+	    ((command->flags & SETS_DEADLINE) == 0 || may_run(user, "expire") ||
+		may_run(user, "pexpire"));
 }
 
 static bool
@@ -276,8 +281,12 @@ rights_restrict_module_write(const struct user *user, struct command *command)
 		return ACCESS_NO_COMMAND;
 	if (!user_may_select(user, command->database))
 		return ACCESS_NO_DATABASE;
-	if (!may_discard(user))
+	if (!may_discard(user)) {
 		command->delta = EXTENSION_PUT_SAME_TYPE;
+		if ((command->flags & SETS_DEADLINE) == 0 &&
+		    !may_run(user, "persist"))
+			command->flags |= COMMAND_KEEP_DEADLINE;
+	}
 	return user_may_use(user, command->database, command->key, KEY_WRITE)
 	    ? ACCESS_GRANTED
 	    : ACCESS_NO_KEY;

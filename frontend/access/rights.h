@@ -88,7 +88,8 @@ enum access rights_info(const struct user *user);
 
 /*
  * As rights_write(), for an EXTENSION that needs the right to its module's own
- * write command. Without DEL or SET, it may then replace only the same type.
+ * write command. Without DEL or SET, it may then replace only the same type,
+ * and without PERSIST too, the key keeps its deadline.
  */
 enum access
 rights_restrict_module_write(const struct user *user, struct command *command);
