@@ -417,6 +417,39 @@ document_path_parse(struct slice text, struct arena *memory,
 	return STATUS_INVALID;
 }
 
+static bool
+is_single_step(const struct path_segment *segment)
+{
+	const struct path_selector *selector = segment->selectors;
+
+	return !segment->is_recursive && selector->next == NULL &&
+	    (selector->kind == PATH_NAME || selector->kind == PATH_INDEX);
+}
+
+enum status
+document_path_normalize(
+    struct slice text, struct buffer *out, bool *is_singular, struct error *err)
+{
+	struct arena memory = {0};
+	struct document_path path;
+	enum status status = document_path_parse(text, &memory, &path, err);
+	const struct path_segment *segment = path.segments;
+
+	while (
+	    status == STATUS_OK && segment != NULL && is_single_step(segment))
+		segment = segment->next;
+	*is_singular = segment == NULL;
+	arena_deinit(&memory);
+	if (status != STATUS_OK)
+		return status;
+	if (document_path_is_root(text))
+		text = slice_of_string("$");
+	else if (path.is_legacy)
+		buffer_printf(out, is_one_of(text.data[0], ".[") ? "$" : "$.");
+	buffer_append_slice(out, text);
+	return STATUS_OK;
+}
+
 const struct path_selector *
 document_path_pop(struct document_path *path)
 {
@@ -424,9 +457,7 @@ document_path_pop(struct document_path *path)
 	     link = &(*link)->next) {
 		const struct path_selector *selector = (*link)->selectors;
 
-		if ((*link)->is_recursive || selector->next != NULL ||
-		    (selector->kind != PATH_NAME &&
-			selector->kind != PATH_INDEX))
+		if (!is_single_step(*link))
 			break;
 		if ((*link)->next == NULL) {
 			*link = NULL;

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "common/base/arena.h"
+#include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
 
@@ -88,6 +89,14 @@ document_path_is_root(struct slice text)
 /* INVALID, with the offset, for a path that is wrong or not supported. */
 enum status document_path_parse(struct slice text, struct arena *memory,
     struct document_path *out, struct error *err) MUST_CHECK;
+
+/*
+ * Appends a path with a leading `$`, so that JSON.GET returns an array of all
+ * its matches. *is_singular tells whether it can have at most one. Fails like
+ * document_path_parse().
+ */
+enum status document_path_normalize(struct slice text, struct buffer *out,
+    bool *is_singular, struct error *err) MUST_CHECK;
 
 /*
  * Removes the last segment of a path that has only single names and indexes,

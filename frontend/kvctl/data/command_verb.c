@@ -5,6 +5,8 @@
 #include "common/base/mem.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/data/command_call.h"
+#include "frontend/kvctl/migration/key_range.h"
+#include "frontend/kvctl/shard/shard_link.h"
 #include "frontend/redis/protocol/reply_json.h"
 #include "frontend/redis/protocol/resp_reply.h"
 
@@ -48,6 +50,24 @@ print_reply(const struct kvctl *kvctl, struct slice reply)
 						     : EXIT_DONE;
 }
 
+/* The reply to FLUSHALL or DBSIZE would seem to cover the whole deployment. */
+static void
+note_single_shard(const struct kvctl *kvctl, const struct command_call *call)
+{
+	struct resp_keys keys = command_find_keys(call->words, call->count);
+	struct shard_link link = {0};
+	struct error ignored;
+
+	if (resp_keys_next(&keys, 0) != 0)
+		return;
+	if (shard_link_open_addressed(&link, kvctl, &ignored) == STATUS_OK &&
+	    link.info.table != NULL && !link.info.table->is_whole)
+		(void)kvctl_say(EXIT_DONE,
+		    "note: the command has no keys, so it ran on one shard of "
+		    "several; kvctl shard status lists them");
+	shard_link_deinit(&link);
+}
+
 enum exit_code
 kvctl_command(const struct kvctl *kvctl)
 {
@@ -68,8 +88,10 @@ kvctl_command(const struct kvctl *kvctl)
 	}
 	if (code == EXIT_DONE)
 		code = command_call_run(kvctl, &call);
-	if (code == EXIT_DONE)
+	if (code == EXIT_DONE) {
+		note_single_shard(kvctl, &call);
 		code = print_reply(kvctl, buffer_slice(&call.reply));
+	}
 	buffer_deinit(&call.reply);
 	buffer_deinit(&word);
 	arena_deinit(&memory);

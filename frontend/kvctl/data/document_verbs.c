@@ -1,8 +1,9 @@
 #include "frontend/kvctl/data/document_verbs.h"
 
 #include "common/document/document_compact.h"
+#include "common/document/document_path.h"
+#include "common/document/document_value.h"
 #include "common/types/value_module.h"
-#include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/data/command_call.h"
 #include "frontend/kvctl/data/data_verbs.h"
@@ -109,25 +110,57 @@ document_put(const struct kvctl *kvctl, const struct frame_request *request)
 	return run_write(kvctl, &call);
 }
 
-enum exit_code
-document_get(const struct kvctl *kvctl)
+/* No added brackets, which `put --json` would store as part of the value. */
+static enum exit_code
+print_matches(const struct kvctl *kvctl, struct slice array, bool is_singular)
+{
+	struct document_cursor matches = document_items(array);
+	struct document_item match;
+
+	if (is_singular && document_count(array) == 0)
+		return kvctl_say(EXIT_NOT_FOUND, "the path matches nothing");
+	if (kvctl->is_json && !is_singular) {
+		printf("{\"matches\":%.*s}\n", (int)array.size, array.data);
+		return EXIT_DONE;
+	}
+	while (document_next(&matches, &match))
+		printf(kvctl->is_json ? "{\"json\":%.*s}\n" : "%.*s\n",
+		    (int)match.value.size, match.value.data);
+	return EXIT_DONE;
+}
+
+static enum exit_code
+get_matches(const struct kvctl *kvctl, struct slice path, bool is_singular)
 {
 	const struct slice words[] = {
-	    slice_of_string("JSON.GET"), kvctl_key(kvctl), path_of(kvctl)};
+	    slice_of_string("JSON.GET"), kvctl_key(kvctl), path};
 	struct command_call call = {
 	    .words = words, .count = 3, .only_reads = true};
 	enum exit_code code = command_call_run(kvctl, &call);
 	struct slice reply = buffer_slice(&call.reply);
 	struct resp_token json;
 
-	if (code == EXIT_DONE && !resp_reply_expect(&reply, '$', &json))
-		code = kvctl_not_found();
-	else if (code == EXIT_DONE && kvctl->is_json)
-		printf(
-		    "{\"json\":%.*s}\n", (int)json.text.size, json.text.data);
-	else if (code == EXIT_DONE)
-		output_json_text(json.text);
+	if (code == EXIT_DONE)
+		code = resp_reply_expect(&reply, '$', &json)
+		    ? print_matches(kvctl, json.text, is_singular)
+		    : kvctl_not_found();
 	buffer_deinit(&call.reply);
+	return code;
+}
+
+enum exit_code
+document_get(const struct kvctl *kvctl)
+{
+	struct buffer path = {0};
+	enum exit_code code;
+	bool is_singular;
+	struct error err;
+
+	if (document_path_normalize(
+		path_of(kvctl), &path, &is_singular, &err) != STATUS_OK)
+		return kvctl_refuse(&err);
+	code = get_matches(kvctl, buffer_slice(&path), is_singular);
+	buffer_deinit(&path);
 	return code;
 }
 

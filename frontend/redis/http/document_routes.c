@@ -1,8 +1,12 @@
-/* The notes have a byte if the request has "If-None-Match: *". */
+/*
+ * The notes of a read have a byte if its path can match several values, and
+ * those of a write if it has "If-None-Match: *".
+ */
 #include "frontend/redis/http/document_routes.h"
 
 #include "common/base/check.h"
 #include "common/document/document_compact.h"
+#include "common/document/document_path.h"
 #include "common/document/document_value.h"
 #include "frontend/http/http_conditions.h"
 
@@ -30,7 +34,8 @@ parse_conditions(struct bridged_call *bridged, struct http_call *call)
 		bridged->head.condition = BRIDGE_IF_PRESENT;
 	if ((command.flags & COMMAND_IF_ABSENT) == 0)
 		return true;
-	buffer_append_byte(&bridged->notes, 1);
+	if (!is_read(bridged->verb))
+		buffer_append_byte(&bridged->notes, 1);
 	/* For a PUT it concerns the path, as it does with ?field=. */
 	if (bridged->verb != HTTP_VERB_PUT)
 		bridged->head.condition = BRIDGE_IF_ABSENT;
@@ -61,6 +66,23 @@ open_envelope(struct http_call *call, struct slice *value)
 }
 
 static bool
+normalize_path(struct http_call *call, struct slice *path)
+{
+	struct buffer *text = bridged_body(call->bridged);
+	bool is_singular;
+	struct error err;
+
+	if (document_path_normalize(*path, text, &is_singular, &err) !=
+	    STATUS_OK)
+		return http_problem_set_field(
+		    &call->problem, 400, "path", "%s", err.text);
+	if (!is_singular)
+		buffer_append_byte(&call->bridged->notes, 1);
+	*path = buffer_slice(text);
+	return true;
+}
+
+static bool
 build_document(struct bridged_call *bridged, struct http_call *call)
 {
 	struct slice words[] = {slice_of_string("JSON.GET"), call->target.key,
@@ -79,23 +101,41 @@ build_document(struct bridged_call *bridged, struct http_call *call)
 		count = 4;
 	} else if (bridged->verb == HTTP_VERB_DELETE) {
 		words[0] = slice_of_string("JSON.DEL");
+	} else if (!normalize_path(call, &words[2])) {
+		return false;
 	}
 	bridged_begin(bridged, call->target.key);
 	return bridged_add(bridged, words, count, &call->problem);
 }
 
 static bool
+refuse_path(struct http_problem *problem)
+{
+	return http_problem_set_field(
+	    problem, 404, "path", "the path matches nothing");
+}
+
+/* Only "json" can be written back, so a list of matches has another name. */
+static bool
 respond_to_read(struct bridged_call *bridged, const struct resp_token *result,
     const struct http_reply *reply, struct http_problem *problem)
 {
+	bool is_singular = buffer_size(&bridged->notes) == 0;
+	struct document_item match = {.value = result->text};
 	struct buffer *body;
 
 	if (result->number < 0)
 		return http_problem_set_field(problem, 404, "key",
 		    "there is no such key, or it has expired");
+	if (is_singular) {
+		struct document_cursor matches = document_items(result->text);
+
+		if (!document_next(&matches, &match))
+			return refuse_path(problem);
+	}
 	body = bridged_body(bridged);
-	buffer_printf(body, "{\"json\":");
-	buffer_append_slice(body, result->text);
+	buffer_printf(body, "{\"%s\":", is_singular ? "json" : "matches");
+	buffer_append_slice(body, match.value);
 	buffer_append_byte(body, '}');
 	return bridged_send_body(bridged, reply);
 }
@@ -119,8 +159,7 @@ respond_to_document(struct bridged_call *bridged, struct slice replies,
 	if (is_creation && bridged->verb == HTTP_VERB_PUT)
 		return http_problem_set(problem, 412,
 		    "the path already has a value, or has no parent");
-	return http_problem_set_field(
-	    problem, 404, "path", "the path matches nothing");
+	return refuse_path(problem);
 }
 
 const struct bridged_route document_route = {

@@ -92,7 +92,7 @@ class Catalog(Client):
         send(self.http, "PUT", price, {"json": 5}, {"If-Match": tag}, 204)
         send(self.http, "PATCH", key, {"price": 6},
              {"If-Match": tag, **PATCH}, 412)
-        assert send(self.reader, "GET", price) == {"json": [5]}
+        assert send(self.reader, "GET", price) == {"json": 5}
         assert self.find() == [{"id": self.serial, "price": 5}]
         send(self.http, "DELETE", key + "?path=$", status=204)
         assert self.find() == []
