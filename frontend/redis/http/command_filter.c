@@ -77,8 +77,14 @@ command_filter_allows(
 bool
 command_filter_only_reads(const struct slice *words, uint32_t count)
 {
+	/* The table marks only commands on data as reads. */
+	static const char *const probes[] = {
+	    "ping", "echo", "time", "kv.status", NULL};
 	const struct resp_command *command = resp_command_of(words, count);
 
+	if (text_is_any(slice_of_string(command_set_name(resp_number(command))),
+		probes))
+		return true;
 	/* FT.CURSOR consumes rows, and a read-only script may publish. */
 	return resp_needs_no_majority(command) ||
 	    ((command->flags & (CMD_READONLY | CMD_SCRIPT)) == CMD_READONLY &&

@@ -3,3 +3,5 @@ $(call library,frontend/redis/http,\
     command_routes.c document_routes.c error_status.c index_routes.c \
     reply_scanner.c status_route.c,\
     frontend/http frontend/redis frontend/redis/protocol frontend/search/request,)
+
+$(call unit_tests,frontend/redis/http,test_reply_scanner)

@@ -8,11 +8,8 @@ build_status(struct bridged_call *bridged, struct http_call *call)
 	const struct slice name = slice_of_string("KV.STATUS");
 
 	bridged_begin(bridged, SLICE_EMPTY);
-	if (!bridged_add(bridged, &name, 1, &call->problem))
-		return false;
-	/* The table marks only commands on data as reads. */
-	bridged->exchange.only_reads = bridged->exchange.is_status = true;
-	return true;
+	bridged->exchange.is_status = true;
+	return bridged_add(bridged, &name, 1, &call->problem);
 }
 
 static bool
