@@ -34,10 +34,18 @@ split(struct small_index *index, struct slice text, char separator)
 bool
 small_index_init(struct small_index *index, struct slice words, char separator)
 {
+	return small_index_init_words(
+	    index, index->words, split(index, words, separator));
+}
+
+bool
+small_index_init_words(
+    struct small_index *index, const struct slice *words, size_t count)
+{
 	struct buffer stored = {0};
 	struct error err;
-	bool is_valid = definition_append(&stored, index->words,
-			    split(index, words, separator), &err) == STATUS_OK;
+	bool is_valid =
+	    definition_append(&stored, words, count, &err) == STATUS_OK;
 
 	if (is_valid) {
 		CHECK(
@@ -99,11 +107,19 @@ void
 small_index_begin(struct small_index *index, const struct command_type *type,
     struct slice lines, unsigned protocol, struct search_command *out)
 {
+	small_index_begin_words(index, type, index->words,
+	    split(index, lines, '\n'), protocol, out);
+}
+
+void
+small_index_begin_words(struct small_index *index,
+    const struct command_type *type, const struct slice *words, size_t count,
+    unsigned protocol, struct search_command *out)
+{
 	static const struct clock clock = {stand_still, stand_still};
 
-	index->request = (struct search_request){.protocol = (uint8_t)protocol,
-	    .words = index->words,
-	    .word_count = split(index, lines, '\n')};
+	index->request = (struct search_request){
+	    .protocol = (uint8_t)protocol, .words = words, .word_count = count};
 	search_command_init(out,
 	    &(struct command_setup){.type = type,
 		.request = &index->request,

@@ -27,6 +27,8 @@ struct small_index {
  */
 bool
 small_index_init(struct small_index *index, struct slice words, char separator);
+bool small_index_init_words(
+    struct small_index *index, const struct slice *words, size_t count);
 void small_index_deinit(struct small_index *index);
 
 /* Adds or replaces a document, whose stored text is borrowed. */
@@ -37,5 +39,10 @@ small_index_put(struct small_index *index, struct slice key, struct slice json);
 void
 small_index_begin(struct small_index *index, const struct command_type *type,
     struct slice lines, unsigned protocol, struct search_command *out);
+
+/* As small_index_begin(), for arguments of any bytes, which are borrowed. */
+void small_index_begin_words(struct small_index *index,
+    const struct command_type *type, const struct slice *words, size_t count,
+    unsigned protocol, struct search_command *out);
 
 #endif
