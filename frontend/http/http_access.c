@@ -4,6 +4,7 @@
 #include "frontend/access/rights.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/refusals.h"
+#include "frontend/core/session/session.h"
 #include "frontend/http/http_browse.h"
 #include "frontend/http/http_call.h"
 #include "frontend/http/http_credentials.h"
@@ -78,6 +79,22 @@ log_in(struct identity *identity, struct buffer *kept, struct slice field,
 	return access;
 }
 
+static enum answer
+ask_for_login(const struct identity *identity, const struct http_request *http,
+    const char *why, struct http_problem *problem)
+{
+	enum answer answer = ask_for_name(problem, why);
+
+	/* fetch() drops Authorization when a redirect leads to another node. */
+	if (identity->front->is_sharded &&
+	    http_target_is_command(http->target) &&
+	    http->fields[HTTP_FIELD_AUTHORIZATION].size == 0)
+		http_problem_add(problem,
+		    "; a client that drops its token in a redirect, as "
+		    "Upstash's does, needs a single shard");
+	return answer;
+}
+
 enum answer
 http_access_log_in(struct identity *identity, struct buffer *credentials,
     const struct http_request *http, const struct user **user,
@@ -90,7 +107,7 @@ http_access_log_in(struct identity *identity, struct buffer *credentials,
 	if (access == ANSWER_DONE &&
 	    (*user = identity_rights(identity, &err)) == NULL)
 		access = err.code == STATUS_INVALID
-		    ? ask_for_name(problem, err.text)
+		    ? ask_for_login(identity, http, err.text, problem)
 		    : fail(problem, &err);
 	if (access == ANSWER_DENIED)
 		problem->hides_prompt = http_request_has_login_form(http);

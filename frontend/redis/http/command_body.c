@@ -3,6 +3,7 @@
 #include "common/base/arena.h"
 #include "common/base/text.h"
 #include "common/codec/base64.h"
+#include "common/codec/utf16.h"
 #include "common/codec/utf8.h"
 #include "common/document/document_scan.h"
 #include "frontend/http/http_json.h"
@@ -24,6 +25,9 @@ static const char escapes[] = "\"\\/bfnrt";
 static bool
 refuse_body(struct decoder *decoder, const char *expected)
 {
+	if (utf16_is(decoder->body))
+		return http_problem_set_field(decoder->problem, 400, "body",
+		    "the body is UTF-16 and must be UTF-8");
 	return http_problem_set_field(decoder->problem, 400, "body",
 	    "expected %s at offset %zu of the body", expected,
 	    decoder->body.size - decoder->rest.size);
