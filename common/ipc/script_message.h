@@ -24,7 +24,8 @@
  * preceded by u8 database and u64 version (0 for a key that was absent). A
  * version with the bit SCRIPT_WATCH_DEADLINE has no key. Its other bits are a
  * time, after which the MULTI is aborted; releases before 0.5.0 always abort
- * it.
+ * it. If that time is SCRIPT_WATCH_PRESENCE, the keys only have to exist;
+ * releases before 0.7.0 compare their versions all the same.
  *
  * Bit 128 marks an extended MULTI, which may contain SELECT, HELLO, SCRIPT
  * LOAD, EXISTS and FLUSH, and the CLUSTER commands on the keys of a slot.
@@ -88,6 +89,7 @@
 #define SCRIPTS_MAX 4096u
 #define SCRIPT_ARGUMENTS_MAX (1u << 20)
 #define SCRIPT_WATCH_DEADLINE (UINT64_C(1) << 63)
+#define SCRIPT_WATCH_PRESENCE (SCRIPT_WATCH_DEADLINE - 1)
 
 struct script_request {
 	bool by_digest;

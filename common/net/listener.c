@@ -90,7 +90,8 @@ is_full(const struct listener *listener)
 {
 	const struct net *net = listener->net;
 
-	return net->stream_count >=
+	return !listener->options.is_exempt &&
+	    net_client_count(net) >=
 	    net->options.connections_max + listener->options.connections_kept;
 }
 
@@ -189,6 +190,8 @@ on_acceptable(void *context, unsigned ready)
 		}
 		stream =
 		    stream_create(net, fd, listener->options.handlers, NULL);
+		stream->is_exempt = listener->options.is_exempt;
+		net->exempt_count += stream->is_exempt;
 		stream->context = listener->options.on_accept(
 		    stream, listener->options.context);
 	}

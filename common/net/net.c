@@ -126,6 +126,12 @@ net_stream_count(const struct net *net)
 }
 
 unsigned
+net_client_count(const struct net *net)
+{
+	return net->stream_count - net->exempt_count;
+}
+
+unsigned
 net_encrypted_count(const struct net *net)
 {
 	return net->encrypted_count;

@@ -117,6 +117,7 @@ struct stream {
 	TAILQ_ENTRY(stream) work_link;
 	TAILQ_ENTRY(stream) first_link;
 	bool is_public;
+	bool is_exempt; /* like its listener */
 };
 
 struct net {
@@ -124,6 +125,7 @@ struct net {
 	struct net_options options;
 	struct stream_list streams;
 	unsigned stream_count;
+	unsigned exempt_count; /* of those streams */
 	unsigned encrypted_count;
 	int fd_end; /* connections have descriptors below it */
 	uint64_t last_number;

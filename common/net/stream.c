@@ -146,6 +146,7 @@ stream_free(struct stream *stream)
 	if (stream->is_first)
 		TAILQ_REMOVE(&net->first, stream, first_link);
 	net->stream_count--;
+	net->exempt_count -= stream->is_exempt;
 	if (stream->cipher != NULL) {
 		net->options.cipher->close(stream->cipher);
 		net->encrypted_count--;

@@ -152,6 +152,11 @@ struct listener_options {
 	const struct stream_handlers *handlers;
 	/* So many beyond net_options.connections_max are kept for its own. */
 	unsigned connections_kept;
+	/*
+	 * Its peers bound their own number, and connections_max neither counts
+	 * nor refuses them. `connections_kept` then only concerns descriptors.
+	 */
+	bool is_exempt;
 	/* Sent to connections that there is no room for, before they end. */
 	struct slice refusal;
 	/*
@@ -180,6 +185,9 @@ void net_set_options(struct net *net, const struct net_options *options);
 /* Streams that are open. */
 unsigned net_stream_count(const struct net *net);
 unsigned net_encrypted_count(const struct net *net);
+
+/* The open streams, except those of exempt listeners. */
+unsigned net_client_count(const struct net *net);
 
 /* Connections that were turned away since there was no room for them. */
 uint64_t net_refused_count(const struct net *net);

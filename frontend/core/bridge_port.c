@@ -10,6 +10,12 @@
 
 #define SOCKET_ENDING ".bridge"
 
+/*
+ * The links that are accepted after clients have taken all their descriptors.
+ * The operator's socket keeps more, so links cannot lock the operator out.
+ */
+#define LINKS_KEPT 4
+
 struct bridge_port {
 	struct front *front;
 	int fd;
@@ -48,6 +54,8 @@ bridge_port_open(struct front *front, const struct listener_options *options)
 		return NULL;
 	}
 	own.on_accept = session_accept_bridge;
+	own.is_exempt = true;
+	own.connections_kept = LINKS_KEPT;
 	own.leave_ms = NULL;
 	port = mem_new(sizeof(*port));
 	port->front = front;

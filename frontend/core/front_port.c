@@ -203,7 +203,7 @@ leave_ms(void *context)
 	struct front *front = context;
 
 	return connection_share_leave_ms(
-	    front->share, net_stream_count(front->net));
+	    front->share, net_client_count(front->net));
 }
 
 /* One less than the limit, so that a full worker leaves the next to a spare. */
@@ -523,14 +523,11 @@ static void
 on_count(void *context, struct connection_counts *out)
 {
 	const struct front *front = ((struct job *)context)->front;
-	const struct session *session;
 
 	/* The exporter's clients are scrapers, which connect again. */
 	if (front->role->has_no_store)
 		return;
-	out->open = net_stream_count(front->net);
-	TAILQ_FOREACH(session, &front->sessions, link)
-		out->open -= session->is_bridge && session->stream != NULL;
+	out->open = net_client_count(front->net);
 	out->encrypted = net_encrypted_count(front->net);
 	out->refused = front->pass.refused;
 	out->passed = front->pass.passed;

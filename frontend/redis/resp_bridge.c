@@ -163,8 +163,13 @@ end_request(struct resp *resp, struct request *request)
 static enum answer
 answer_command(struct resp *resp, struct request *request)
 {
-	enum answer answer = redis_protocol.answer(resp->session, request);
+	enum answer answer;
 
+	/* find_obstacle() has seen that the watched key exists. */
+	if (resp->bridge.condition == BRIDGE_IF_PRESENT &&
+	    resp->call.command->kind == KIND_MULTI)
+		resp_watches_require_presence(resp->client.watches);
+	answer = redis_protocol.answer(resp->session, request);
 	/* The code of such an error is ERR, like that of a client's mistake. */
 	if (request->is_error && request->reason >= METRIC_REASON_CORRUPT)
 		resp->bridge.failure = STATUS_CORRUPT;

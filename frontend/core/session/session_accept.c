@@ -173,7 +173,7 @@ session_make_room(void *context)
 	TAILQ_FOREACH(session, &front->sessions, link) {
 		if (now_ms - session->accepted_ms < LOGIN_GRACE_MS)
 			break;
-		if (session->identity.user != NULL ||
+		if (session->identity.user != NULL || session->is_bridge ||
 		    session->state != SESSION_OPEN ||
 		    !session_is_idle(session) ||
 		    stream_is_ending(session->stream) ||

@@ -41,7 +41,8 @@ struct resp_watches {
 	int slot; /* of all keys */
 	const struct watch_account *account;
 	size_t charged_bytes;
-	uint64_t deadline_ms; /* of the first field to expire; 0: none does */
+	/* Of the first field to expire, or 0, or SCRIPT_WATCH_PRESENCE. */
+	uint64_t deadline_ms;
 	size_t hash_offset; /* of the item of that field's hash */
 };
 
@@ -242,6 +243,18 @@ set_deadline(struct resp_watches *watches, uint64_t deadline_ms)
 	    SCRIPT_WATCH_DEADLINE | deadline_ms);
 }
 
+void
+resp_watches_require_presence(struct resp_watches *watches)
+{
+	set_deadline(watches, SCRIPT_WATCH_PRESENCE);
+}
+
+static bool
+requires_only_presence(const struct resp_watches *watches)
+{
+	return watches->deadline_ms == SCRIPT_WATCH_PRESENCE;
+}
+
 static enum status
 add_watch(struct resp_watches *watches, const struct tcp_store *store,
     struct watch watch, struct error *err)
@@ -362,7 +375,9 @@ resp_watches_hold(const struct resp_watches *watches,
 		if (look_up(store, watch.database, watch.key, &sequence, err) !=
 		    STATUS_OK)
 			return err->code;
-		*holds = sequence == watch.sequence;
+		*holds = requires_only_presence(watches)
+		    ? sequence != 0
+		    : sequence == watch.sequence;
 	}
 	return STATUS_OK;
 }
@@ -420,9 +435,14 @@ resp_watches_check(const struct resp_watches *watches,
 		    .key = watch.key,
 		    .sequence = watch.sequence};
 
+		if (requires_only_presence(watches)) {
+			check.flags = COMMAND_IF_PRESENT;
+			check.sequence = 0;
+		}
 		*has_room = batch_builder_add(call->batch, &check);
 	}
 	if (*has_room && watches->deadline_ms != 0 &&
+	    !requires_only_presence(watches) &&
 	    require_field(watches, call, has_room, err) != STATUS_OK)
 		return err->code;
 	if (*has_room)

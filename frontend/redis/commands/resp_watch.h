@@ -59,6 +59,12 @@ int resp_watches_slot(const struct resp_watches *watches);
 /* Returns the sequence of the first watched key; 0 if it was absent. */
 uint64_t resp_watches_first_sequence(const struct resp_watches *watches);
 
+/*
+ * From now on the keys, which all existed, only have to exist: other writes to
+ * them do not abort the EXEC. No key may be added afterwards.
+ */
+void resp_watches_require_presence(struct resp_watches *watches);
+
 /* Whether all keys are as they were. */
 enum status resp_watches_hold(const struct resp_watches *watches,
     const struct tcp_store *store, bool *holds, struct error *err) MUST_CHECK;

@@ -19,7 +19,10 @@
 /* The size of each buffer that a session keeps between its requests. */
 #define KEPT_BYTES 8192U
 
-/* How often "If-Match: *" is tried while other clients change the key. */
+/*
+ * How often "If-Match: *" is tried. Only a deletion aborts it, or in an upgrade
+ * any write, since a script worker of 0.6.0 compares the key's version.
+ */
 #define CONFLICTS_MAX 32U
 
 /* Building the request */

@@ -4,7 +4,8 @@ $(call library,frontend/workers/script,call_stats.c command_events.c\
     overlay_edit.c overlay_index.c overlay_log.c overlay_measure.c\
     overlay_reads.c overlay_time.c overlay_unchecked.c overlay_values.c overlay_write.c\
     redis_library.c script_cache.c script_commands.c script_pubsub.c\
-    script_cursors.c script_round.c script_slots.c script_watchdog.c value_pool.c,\
+    script_cursors.c script_round.c script_slots.c script_watchdog.c\
+    script_watches.c value_pool.c,\
     common/base common/log common/codec common/os common/command common/ipc\
     common/lsm/record storaged/apply frontend/access frontend/redis\
     frontend/workers/script/lua,-lcrypto)

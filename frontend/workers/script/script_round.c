@@ -26,6 +26,7 @@
 #include "frontend/workers/script/script_commands.h"
 #include "frontend/workers/script/script_cursors.h"
 #include "frontend/workers/script/script_watchdog.h"
+#include "frontend/workers/script/script_watches.h"
 
 /* After replies of this size, the remaining scripts wait for the next round. */
 #define REPLIES_BYTES_MAX (8u << 20)
@@ -285,26 +286,6 @@ run_script(struct script_round *round, const struct script_request *request,
 	return goes_on;
 }
 
-/* Returns true if a watched key is unchanged, also by earlier scripts. */
-static bool
-holds(struct script_round *round, struct slice watched, struct error *err)
-{
-	struct tcp_store store = overlay_reads(round->overlay);
-	struct tcp_entry entry = {0};
-	uint64_t sequence;
-	uint8_t database;
-	bool found;
-
-	if (!u8_take(&watched, &database) || !u64_take(&watched, &sequence))
-		return false;
-	if ((sequence & SCRIPT_WATCH_DEADLINE) != 0)
-		return store.time(store.context).shown_ms <
-		    (sequence & ~SCRIPT_WATCH_DEADLINE);
-	return store.get(store.context, database, watched, &entry, &found,
-		   err) == STATUS_OK &&
-	    found == (sequence != 0) && (!found || entry.sequence == sequence);
-}
-
 /* Runs EVAL, FCALL, their variants, or SCRIPT LOAD. False if it was ended. */
 static bool
 run_queued_script(struct script_round *round,
@@ -433,19 +414,13 @@ static bool
 run_multi(struct script_round *round, const struct script_request *multi,
     struct script_client *client)
 {
-	struct slice watches = multi->arguments;
 	struct slice commands = multi->text;
-	struct slice watched;
 	size_t mark = buffer_size(&round->replies);
 	uint32_t number = 0;
 	uint32_t count;
+	struct error err;
 
-	while (sized_take(&watches, &watched)) {
-		struct error err;
-
-		err.code = STATUS_OK;
-		if (holds(round, watched, &err))
-			continue;
+	if (!script_watches_hold(round->overlay, multi->arguments, &err)) {
 		if (err.code == STATUS_MOVED)
 			resp_exec_fail(&err, false, &round->replies);
 		else
