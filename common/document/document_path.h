@@ -92,7 +92,7 @@ enum status document_path_parse(struct slice text, struct arena *memory,
 
 /*
  * Appends a path with a leading `$`, so that JSON.GET returns an array of all
- * its matches. *is_singular tells whether it can have at most one. Fails like
+ * its matches. Sets *is_singular if it can have at most one. Fails like
  * document_path_parse().
  */
 enum status document_path_normalize(struct slice text, struct buffer *out,

@@ -96,7 +96,9 @@ decode_pipeline(struct slice body)
 
 	if (!command_body_decode(body, true, compare_words, count_skipped,
 		&comparison, &problem))
-		CHECK(count == 0 || problem.status == 413);
+		/* jansson overlooks a NUL byte after a number or a literal. */
+		CHECK(count == 0 || problem.status == 413 ||
+		    memchr(body.data, 0, body.size) != NULL);
 	else if (comparison.parsed != NULL)
 		CHECK(comparison.count == count);
 	else
