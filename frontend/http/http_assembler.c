@@ -7,11 +7,13 @@
 #include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/memory_budget.h"
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/net/spool_file.h"
 #include "frontend/http/http_assembler_private.h"
 #include "frontend/http/http_hosts.h"
+#include "frontend/http/http_target.h"
 
 /* Memory for pieces that is kept from one request to the next. */
 #define KEPT_BYTES_MAX 4096u
@@ -440,7 +442,11 @@ body_limit_set(struct http_assembler *assembler)
 			*max = *max * HTTP_JSON_FACTOR + HTTP_JSON_EXTRA_BYTES;
 		break;
 	case HTTP_VERB_POST:
-		*max = u64_min(limits->batch_bytes_max, HTTP_POST_BYTES_MAX);
+		/* Upstash's client joins parallel calls into one request. */
+		*max = http_target_is_command(assembler->request.target)
+		    ? memory_budget(
+			  BUDGET_COMMAND_BODY, limits->batch_bytes_max)
+		    : u64_min(limits->batch_bytes_max, HTTP_POST_BYTES_MAX);
 		break;
 	default:
 		*max = HTTP_SKIPPED_BYTES_MAX;

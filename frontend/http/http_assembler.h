@@ -39,7 +39,7 @@
 #define HTTP_JSON_FACTOR 3u
 #define HTTP_JSON_EXTRA_BYTES 4096u
 
-/* The body of a POST, whatever else is allowed. */
+/* The body of a POST. One with commands may be larger, if memory allows. */
 #define HTTP_POST_BYTES_MAX (32u << 20)
 
 enum http_assembled {

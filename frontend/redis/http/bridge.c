@@ -26,9 +26,6 @@
 /* A link that was idle for one to two such periods is closed. */
 #define IDLE_MS 5000U
 
-/* Twice the largest value. */
-#define REPLIES_BYTES_MAX (32U << 20)
-
 /* Other large replies wait while a link discards, so that must end too. */
 #define DISCARDED_BYTES_MAX (512U << 20)
 
@@ -91,7 +88,7 @@ static void on_link_ready(void *context, unsigned ready);
 size_t
 bridge_reply_bytes_max(void)
 {
-	return memory_budget(BUDGET_BRIDGED_REPLIES, REPLIES_BYTES_MAX);
+	return memory_budget(BUDGET_BRIDGED_REPLIES, REPLY_BYTES_MAX);
 }
 
 static struct lane *
@@ -248,8 +245,14 @@ on_link_lost(struct bridge_link *link)
 {
 	struct bridge *bridge = link->bridge;
 	bool is_accepted = link->is_accepted;
+	bool is_large = link->is_large;
 	struct bridge_exchange *exchange = abort_link(link);
 
+	/* The next link with the turn must not wait for these replies. */
+	if (is_large) {
+		buffer_deinit(&exchange->replies);
+		session_replies_release(exchange->session);
+	}
 	if (is_accepted && *start_byte(exchange) == BRIDGE_START_CONFIRMED) {
 		exchange->may_have_run = true;
 		fail_exchange(exchange, STATUS_UNAVAILABLE,
@@ -335,12 +338,13 @@ claim_memory(struct bridge_link *link)
 	struct session *session = link->exchange->session;
 	struct lane *lane = lane_of(link->bridge, link->exchange);
 
-	if (lane->has_large_link ||
-	    (session->stream != NULL &&
-		!session_reserve_reply(session, LARGE_REPLY_BYTES + 1)))
+	/* The turn comes first, or its holder could wait for this claim. */
+	if (!link->is_large && lane->has_large_link)
 		return false;
 	link->is_large = lane->has_large_link = true;
-	return true;
+	return session->stream == NULL ||
+	    session_reserve_reply(
+		session, buffer_size(&link->exchange->replies));
 }
 
 static void
@@ -353,7 +357,7 @@ await_more(struct bridge_link *link)
 		fail_exchange(abort_link(link), STATUS_LIMITED,
 		    "the results are far too large, and later commands may not "
 		    "have run: request less at a time");
-	} else if (size > LARGE_REPLY_BYTES && !link->is_large &&
+	} else if (size > LARGE_REPLY_BYTES && !link->is_paused &&
 	    !claim_memory(link)) {
 		link->is_paused = true;
 		TAILQ_INSERT_TAIL(&link->bridge->paused, link, list_link);
