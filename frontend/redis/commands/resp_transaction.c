@@ -159,6 +159,9 @@ find_forbidden(const struct resp_call *call)
 		return "SWAPDB";
 	if (command->kind == KIND_SEARCH && (flags & CMD_NO_MULTI) != 0)
 		return "an FT command other than a query";
+	/* It waits for other processes, which a step of an EXEC cannot do. */
+	if (command->kind == KIND_KV_STATUS)
+		return "KV.STATUS";
 	if ((flags & CMD_PUSHES) != 0)
 		return "subscribing";
 	/* The reply to EXEC would have fewer elements than it announces. */
