@@ -545,7 +545,7 @@ run_node(struct fixture *fixture)
 	CU_ASSERT_EQUAL(
 	    RUN("worker", "list", "--data-dir", directory), EXIT_DONE);
 	supervisor_stop(&supervisor);
-	CU_ASSERT_STRING_EQUAL(supervisor.asked, "worker list\n");
+	CU_ASSERT_STRING_EQUAL(supervisor.asked, "status\n");
 	CU_ASSERT_PTR_NOT_NULL(strstr(fixture->out,
 	    "storaged-0     ready            72         3       5.5s  signal 9 "
 	    "(Killed)\n"));
