@@ -272,7 +272,8 @@ class Conditions:
         words = [word for _, word in chance.choice(
             [*places.values(), {}]).values()][chance.randrange(3):][:8]
         words = [word for word in words if chance.random() < 0.7]
-        words += ["green", "chair", "red"]
+        # No index has these as stop words, which a query would drop.
+        words += ["green", "chair", "table"]
         operands = [self.near_operand(fields, words)]
         while words and (len(operands) < 2 or chance.random() < 0.3):
             operands.append(self.near_operand(fields, words))
