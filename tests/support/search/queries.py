@@ -180,6 +180,8 @@ class Query:
                 stored = self.rows[hit.key].document.members.get(field.member)
                 if stored is None:
                     continue
+                # An assertion, since the field may have expired meanwhile.
+                assert field.name in hit.content, (field.name, hit)
                 found = hit.content[field.name].decode()
                 if self.index.is_json and self.conditions.dialect > 2:
                     found, = json.loads(found)
