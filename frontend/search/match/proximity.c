@@ -132,21 +132,13 @@ compare_occurrences(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* Mere parentheses, as in `a (b c)`, do not make one operand of two. */
-static bool
-is_plain_group(const struct query_node *node)
-{
-	return node->kind == NODE_AND && !node->nearness.has_slop &&
-	    !node->nearness.is_ordered;
-}
-
 static size_t
 count_operands(const struct query_node *node)
 {
 	size_t count = 0;
 
 	for (node = node->children; node != NULL; node = node->next)
-		count += is_plain_group(node) ? count_operands(node)
+		count += node->is_plain_group ? count_operands(node)
 					      : has_words(node);
 	return count;
 }
@@ -162,9 +154,9 @@ add_operands(const struct match *match, const struct query_node *node,
 	     node = node->next) {
 		struct operand *operand = &list->items[list->count];
 
-		if (is_plain_group(node))
+		if (node->is_plain_group)
 			add_operands(match, node, docs, list);
-		if (is_plain_group(node) || !has_words(node))
+		if (node->is_plain_group || !has_words(node))
 			continue;
 		list->count++;
 		operand->length =
@@ -263,7 +255,7 @@ proximity_narrow(const struct match *match, const struct query_node *node,
 		limits.has_slop = true;
 		limits.slop = node->nearness.slop;
 	}
-	if ((!limits.has_slop && !limits.is_ordered) ||
+	if ((!limits.has_slop && !limits.is_ordered) || node->is_plain_group ||
 	    !doc_set_find(docs, &doc) || (count = count_operands(node)) < 2)
 		return;
 	list.items = mem_new_array(count + 1, sizeof(*list.items));

@@ -70,9 +70,14 @@ query_node_create(
 		node->cost = COST_OF_RANGES;
 	if (kind == NODE_VECTOR_RANGE)
 		node->cost = COST_OF_STORE;
-	for (; children != NULL; children = children->next)
+	for (; children != NULL; children = children->next) {
 		if (children->cost > node->cost)
 			node->cost = children->cost;
+		children->is_plain_group = kind == NODE_AND &&
+		    children->kind == NODE_AND &&
+		    !children->nearness.has_slop &&
+		    !children->nearness.is_ordered;
+	}
 	return node;
 }
 

@@ -83,6 +83,8 @@ struct query_node {
 	enum node_cost cost; /* the greatest in it or below */
 	double weight;
 	struct nearness nearness;
+	/* As in `a (b c)`: its operands count as those of its parent. */
+	bool is_plain_group;
 	struct query_node *children;
 	struct query_node *next; /* sibling */
 	const struct index_field *field;
