@@ -1,5 +1,6 @@
 #include "common/tls/tls_worker.h"
 
+#include "common/os/clock.h"
 #include "common/tls/tls.h"
 #include "common/worker/accepted_files.h"
 
@@ -9,14 +10,25 @@ static const char *const keys[TLS_FILE_COUNT] = {
     [TLS_AUTHORITY] = "tls_authority",
 };
 
+/* The certificate stays in use, but the other side refuses it. */
+static bool
+has_expired(const struct tls *tls)
+{
+	return tls_end_s(tls) != 0 &&
+	    tls_end_s(tls) < clock_wall_ms(&clock_system) / 1000;
+}
+
 static void
 report_files(const struct tls *tls)
 {
 	for (enum tls_file i = 0; i < TLS_FILE_COUNT; i++) {
-		const struct tls_file_state state = tls_file_state(tls, i);
+		struct tls_file_state state = tls_file_state(tls, i);
 		const struct accepted_file file = {
 		    .key = keys[i], .path = state.path};
 
+		if (i == TLS_CERTIFICATE && state.refusal == NULL &&
+		    has_expired(tls))
+			state.refusal = "it has expired, or its CA has";
 		if (file.path != NULL)
 			accepted_files_set(
 			    &file, &state.content, state.refusal);
@@ -53,7 +65,7 @@ tls_worker_refresh(struct tls *tls, bool *is_new, struct error *err)
 {
 	enum status status = tls_refresh(tls, is_new, err);
 
-	if (*is_new || status != STATUS_OK)
-		report_files(tls);
+	/* An unchanged certificate may have expired meanwhile. */
+	report_files(tls);
 	return status;
 }
