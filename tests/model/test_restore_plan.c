@@ -409,6 +409,44 @@ check_original_survives(void)
 	restore_plan_deinit(&plan);
 }
 
+static enum status
+fail_check(
+    const struct survey_backup *backup, struct error *loss, struct error *err)
+{
+	return error_set(err, STATUS_UNAVAILABLE, "the listing has failed");
+}
+
+static void
+check_prune_in_outage(void)
+{
+	const struct backup_retention retention = {.count = 1};
+	const struct survey_probes *working = survey.probes;
+	struct survey_probes failing = *working;
+	struct buffer notes = {0};
+
+	failing.check = fail_check;
+	for (size_t i = 0; i < survey.place_count; i++) {
+		const struct place *place = survey.places[i];
+		bool is_needed[PAST_BACKUPS_MAX];
+		bool is_kept[PAST_BACKUPS_MAX];
+		enum status status;
+		struct error err;
+
+		ASSERT_OK(prune_spare_decide(&survey, place, &retention,
+			      is_needed, &notes, &err),
+		    &err);
+		survey.probes = &failing;
+		status = prune_spare_decide(
+		    &survey, place, &retention, is_kept, &notes, &err);
+		survey.probes = working;
+		for (size_t k = 0; k < place->backup_count; k++)
+			EXPECT(
+			    status != STATUS_OK || is_kept[k] || !is_needed[k]);
+		checked_count += status != STATUS_OK;
+	}
+	buffer_deinit(&notes);
+}
+
 static void
 run(void (*check)(void), unsigned repeat_count, const char *what)
 {
@@ -462,6 +500,12 @@ a_prune_does_not_let_a_copy_win(void)
 	run(check_original_survives, 1, "pruned backups of rivals");
 }
 
+static void
+a_prune_that_cannot_list_files_removes_no_needed_backup(void)
+{
+	run(check_prune_in_outage, 1, "refused prunes");
+}
+
 int
 main(int argc, char **argv)
 {
@@ -473,6 +517,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(each_command_of_a_listing_yields_a_plan),
 	    SUITE_CASE(a_prune_keeps_what_the_kept_moments_need),
 	    SUITE_CASE(a_prune_does_not_let_a_copy_win),
+	    SUITE_CASE(a_prune_that_cannot_list_files_removes_no_needed_backup),
 	};
 
 	return suite_run("restore_plan", cases, SUITE_COUNT(cases), argc, argv);

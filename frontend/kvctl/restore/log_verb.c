@@ -105,7 +105,7 @@ log_survey(const struct kvctl *kvctl, struct survey *survey)
 	if (!s3_is_url(survey->url) &&
 	    (survey->place_count == 0 ||
 		(survey->places[0]->bucket == NULL &&
-		    strcmp(survey->places[0]->url, survey->url) == 0)))
+		    survey_has_own_place(survey))))
 		return backup_archive_log(kvctl, kvctl->words[0], archive);
 	if (restore_plan_make(survey, &request, &plan, &err) != STATUS_OK &&
 	    !plan.needs_choice)

@@ -96,15 +96,6 @@ planner_find_base(const struct planner *planner, const struct branch *branch,
 	    place->backups + place->backup_count, out, err);
 }
 
-static enum status
-check_backup(const struct planner *planner, const struct survey_backup *backup,
-    struct error *loss, struct error *err)
-{
-	return error_copy(loss, &backup->problem) == STATUS_OK
-	    ? planner->survey->probes->check(backup, loss, err)
-	    : STATUS_OK;
-}
-
 /*
  * Moves from an incomplete backup to the last complete one before it, provided
  * that the archive has the writes between the two. Leaves in *loss what the
@@ -118,13 +109,14 @@ pass_incomplete(const struct planner *planner, struct restore_source *source,
 	struct bucket_reach reach;
 	struct error lack;
 
-	if (check_backup(planner, source->backup, loss, err) != STATUS_OK)
+	if (survey_check(planner->survey, source->backup, loss, err) !=
+	    STATUS_OK)
 		return err->code;
 	for (lack = *loss; earlier != NULL && lack.code != STATUS_OK;)
 		if (find_base_before(planner, source->branch, planner->until_ms,
 			earlier, &earlier, err) != STATUS_OK ||
 		    (earlier != NULL &&
-			check_backup(planner, earlier, &lack, err) !=
+			survey_check(planner->survey, earlier, &lack, err) !=
 			    STATUS_OK))
 			return err->code;
 	if (earlier == NULL || earlier == source->backup)

@@ -39,26 +39,29 @@ find_horizon(const struct branch *branch, const bool *is_retained)
 }
 
 /*
- * Returns the branch's last complete backup up to that time, or else its first
- * later one; or NULL.
+ * Sets *out to the branch's last complete backup up to that time, or else to
+ * its first later one; or to NULL.
  */
-static const struct survey_backup *
-find_complete(
-    const struct survey *survey, const struct branch *branch, uint64_t time_ms)
+static enum status
+find_complete(const struct survey *survey, const struct branch *branch,
+    uint64_t time_ms, const struct survey_backup **out, struct error *err)
 {
 	const struct place *place = branch->place;
-	const struct survey_backup *found = NULL;
-	struct error ignored;
 
+	*out = NULL;
 	for (size_t i = 0; i < place->backup_count; i++) {
 		const struct survey_backup *backup = &place->backups[i];
+		struct error loss;
 
-		if (backup->branch == branch &&
-		    (found == NULL || backup->entry.order * 1000 <= time_ms) &&
-		    survey_is_complete(survey, backup, &ignored))
-			found = backup;
+		if (backup->branch != branch ||
+		    (*out != NULL && backup->entry.order * 1000 > time_ms))
+			continue;
+		if (survey_check(survey, backup, &loss, err) != STATUS_OK)
+			return err->code;
+		if (loss.code == STATUS_OK)
+			*out = backup;
 	}
-	return found;
+	return STATUS_OK;
 }
 
 /* Sets *out to the backup from which the branch's kept moments start. */
@@ -73,7 +76,9 @@ find_needed(struct survey *survey, const struct branch *branch,
 	if (!branch_has_archive(branch) || horizon == NULL ||
 	    branch->end_ms <= horizon->entry.order * 1000)
 		return STATUS_OK;
-	*out = find_complete(survey, branch, horizon->entry.order * 1000);
+	if (find_complete(survey, branch, horizon->entry.order * 1000, out,
+		err) != STATUS_OK)
+		return err->code;
 	return *out != NULL
 	    ? STATUS_OK
 	    : planner_find_base(&planner, branch, UINT64_MAX, out, err);
@@ -126,24 +131,28 @@ find_overlap(const struct branch *silent, const struct branch *other)
 }
 
 /* A restore asks which rival is meant, so a prune must not decide that. */
-static void
+static enum status
 spare_rivals(const struct survey *survey, const struct place *place,
-    bool *is_kept, struct buffer *notes)
+    bool *is_kept, struct buffer *notes, struct error *err)
 {
+	enum status status = STATUS_OK;
 	struct branch_list tips = {0};
 
 	history_find_tips(&survey->branches, &tips);
 	for (size_t i = 0; i < tips.count; i++) {
 		const struct branch *silent = tips.branches[i];
 
-		for (size_t k = 0; silent->place == place && k < tips.count;
+		for (size_t k = 0; status == STATUS_OK &&
+		     silent->place == place && k < tips.count;
 		     k++) {
 			const struct branch *other = tips.branches[k];
+			const struct survey_backup *complete;
 
 			if (!may_be_original(silent, other))
 				continue;
-			spare(find_complete(survey, silent, UINT64_MAX), silent,
-			    is_kept, notes);
+			status = find_complete(
+			    survey, silent, UINT64_MAX, &complete, err);
+			spare(complete, silent, is_kept, notes);
 			if (!branch_has_archive(silent))
 				spare(silent->newest, silent, is_kept, notes);
 			spare(
@@ -151,6 +160,7 @@ spare_rivals(const struct survey *survey, const struct place *place,
 		}
 	}
 	branch_list_deinit(&tips);
+	return status;
 }
 
 enum status
@@ -173,7 +183,8 @@ prune_spare_decide(struct survey *survey, const struct place *place,
 			    find_horizon(branch, is_retained), &needed, err);
 		spare(needed, branch, is_kept, notes);
 	}
-	spare_rivals(survey, place, is_kept, notes);
+	if (status == STATUS_OK)
+		status = spare_rivals(survey, place, is_kept, notes, err);
 	mem_free(is_retained);
 	return status;
 }

@@ -271,15 +271,30 @@ branch_list_deinit(struct branch_list *list)
 	*list = (struct branch_list){0};
 }
 
+enum status
+survey_check(const struct survey *survey, const struct survey_backup *backup,
+    struct error *loss, struct error *err)
+{
+	return error_copy(loss, &backup->problem) == STATUS_OK
+	    ? survey->probes->check(backup, loss, err)
+	    : STATUS_OK;
+}
+
 bool
 survey_is_complete(const struct survey *survey,
     const struct survey_backup *backup, struct error *loss)
 {
 	struct error ignored;
 
-	return error_copy(loss, &backup->problem) == STATUS_OK &&
-	    (survey->probes->check(backup, loss, &ignored) != STATUS_OK ||
-		loss->code == STATUS_OK);
+	return survey_check(survey, backup, loss, &ignored) != STATUS_OK ||
+	    loss->code == STATUS_OK;
+}
+
+bool
+survey_has_own_place(const struct survey *survey)
+{
+	return survey->place_count > 0 &&
+	    strcmp(survey->places[0]->url, survey->url) == 0;
 }
 
 bool

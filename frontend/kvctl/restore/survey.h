@@ -162,12 +162,17 @@ void branch_list_add(struct branch_list *list, struct branch *branch);
 bool branch_list_has(const struct branch_list *list, const struct branch *one);
 void branch_list_deinit(struct branch_list *list);
 
-/*
- * Returns false, and sets *loss, if the backup is unreadable or lacks a file.
- * A probe that fails is no evidence of that.
- */
+/* Sets *loss to OK, or to why the backup is unreadable or lacks a file. */
+enum status
+survey_check(const struct survey *survey, const struct survey_backup *backup,
+    struct error *loss, struct error *err) MUST_CHECK;
+
+/* Returns false if that check finds a loss, and true also if it fails. */
 bool survey_is_complete(const struct survey *survey,
     const struct survey_backup *backup, struct error *loss);
+
+/* Returns true if backups lie directly at the survey's URL. */
+bool survey_has_own_place(const struct survey *survey);
 
 /* Returns true for the newest set of its folder. */
 bool

@@ -113,8 +113,7 @@ survey_sets_check(const struct survey *survey, const struct survey_set *set,
 		if (backup == NULL)
 			error_set(
 			    loss, STATUS_NOT_FOUND, "its backup is missing");
-		else if (error_copy(loss, &backup->problem) == STATUS_OK &&
-		    survey->probes->check(backup, loss, err) != STATUS_OK)
+		else if (survey_check(survey, backup, loss, err) != STATUS_OK)
 			return err->code;
 		if (loss->code != STATUS_OK)
 			error_wrap(loss, "shard %u", set->shards[i].number);
