@@ -299,27 +299,33 @@ static enum exit_code
 print_survey(struct listing *listing)
 {
 	struct survey *survey = &listing->survey;
+	bool has_own = survey_has_own_place(survey);
 	enum exit_code code = EXIT_DONE;
 	struct error err;
 
 	if (survey->name[0] != '\0' && s3_is_url(survey->url))
 		return kvctl_say(EXIT_REFUSED,
 		    "the URL names one backup; use s3://BUCKET/PREFIX");
-	if (survey->place_count == 0 && survey->set_count == 0)
+	/* The survey of an empty or missing NAME is that of its parent. */
+	if (survey->name[0] != '\0' && !path_exists(listing->kvctl->words[0]))
+		return kvctl_say(EXIT_REFUSED, "there is no directory %s",
+		    listing->kvctl->words[0]);
+	if (survey->name[0] != '\0' ||
+	    (survey->place_count == 0 && survey->set_count == 0))
 		return kvctl_say(EXIT_DONE, "note: %s contains no backup",
 		    listing->kvctl->words[0]);
-	/* Up to 0.6.0, a folder beneath the URL could not fail the listing. */
-	for (size_t i = 0; i < survey->place_count; i++)
-		if (print_place(listing, survey->places[i], &err) == STATUS_OK)
-			continue;
-		else if (i == 0 ||
-		    strcmp(survey->places[0]->url, survey->url) != 0)
+	/* Scripts of 0.6.0 take every row for one of the URL's own backups. */
+	for (size_t i = 0; i < survey->place_count; i++) {
+		struct place *place = survey->places[i];
+
+		if ((!has_own || strcmp(place->url, survey->url) == 0) &&
+		    print_place(listing, place, &err) != STATUS_OK)
 			code = kvctl_refuse(&err);
-		else
-			(void)kvctl_say(EXIT_DONE, "note: %s", err.text);
+	}
 	if (listing->kvctl->is_json)
 		return code;
-	(void)print_sets(listing);
+	if (!has_own)
+		(void)print_sets(listing);
 	print_commands(listing);
 	return code;
 }
@@ -376,8 +382,9 @@ report_no_sets(const struct kvctl *kvctl)
 static enum exit_code
 print_only_sets(struct listing *listing)
 {
-	return listing->survey.set_count > 0 ? print_sets(listing)
-					     : report_no_sets(listing->kvctl);
+	return listing->survey.set_count > 0 && listing->survey.name[0] == '\0'
+	    ? print_sets(listing)
+	    : report_no_sets(listing->kvctl);
 }
 
 enum exit_code

@@ -244,6 +244,23 @@ walk_subfolder(
 	return STATUS_OK;
 }
 
+/* Other data beside the URL's own backups must not fail their listing. */
+static enum status
+stop_walk(const struct walk *walk, struct error *err)
+{
+	if (!survey_has_own_place(walk->survey))
+		return error_set(err, STATUS_INVALID,
+		    "%.150s has more than %d folders; name one that is closer "
+		    "to the backups",
+		    walk->survey->url, FOLDERS_MAX);
+	if (walk->folder_count == FOLDERS_MAX + 1)
+		(void)kvctl_say(EXIT_DONE,
+		    "note: %s has more than %d folders, and the rest were not "
+		    "searched for backups",
+		    walk->survey->url, FOLDERS_MAX);
+	return STATUS_OK;
+}
+
 static enum status
 walk_below(struct walk *walk, const char *url, const struct folder *folder,
     bool only_shards, size_t level, struct error *err)
@@ -266,10 +283,7 @@ walk_below(struct walk *walk, const char *url, const struct folder *folder,
 			continue;
 		}
 		if (++walk->folder_count > FOLDERS_MAX)
-			return error_set(err, STATUS_INVALID,
-			    "%.150s has more than %d folders; name one that is "
-			    "closer to the backups",
-			    walk->survey->url, FOLDERS_MAX);
+			return stop_walk(walk, err);
 		if (walk_subfolder(walk, below, level + 1, err) != STATUS_OK)
 			return err->code;
 	}
