@@ -129,23 +129,6 @@ backup_list_current(
 }
 
 bool
-backup_list_is_of_one(const struct backup_list *list)
-{
-	const struct backup *first = NULL;
-
-	for (size_t i = 0; i < list->count; i++) {
-		const struct backup *next = &list->backups[i];
-
-		if (next->is_closed)
-			continue;
-		if (first != NULL && !is_of(next, first->store_id))
-			return false;
-		first = next;
-	}
-	return true;
-}
-
-bool
 backup_list_keeps(
     const struct backup_list *list, const struct backup *backup, uint64_t keep)
 {

@@ -64,9 +64,6 @@ const struct backup *backup_list_newest(
 const struct backup *backup_list_current(
     const struct backup_list *list, const uint8_t store_id[STORE_ID_BYTES]);
 
-/* Whether those that can be read are of one store. */
-bool backup_list_is_of_one(const struct backup_list *list);
-
 /*
  * Whether it is among the `keep` newest of its store; if it is closed to us,
  * of all. A stale backup displaces only other stale ones.

@@ -22,7 +22,6 @@
 static bool
 count_keys(const struct kvctl *kvctl, uint64_t *out)
 {
-	char runtime[PATH_BYTES_MAX];
 	char path[PATH_BYTES_MAX];
 	const struct client_options options = {
 	    .endpoint = path, .connect_timeout_ms = UPLOADER_TIMEOUT_MS};
@@ -32,9 +31,8 @@ count_keys(const struct kvctl *kvctl, uint64_t *out)
 	struct error ignored;
 	enum status status;
 
-	if (control_find_runtime(kvctl, runtime, &ignored) != STATUS_OK)
+	if (!control_find_operator_socket(kvctl, path))
 		return false;
-	path_join(path, runtime, CONTROL_OPERATOR_SOCKET);
 	if (client_connect(&options, &connection, &ignored) != STATUS_OK)
 		return false;
 	client = redis_client_of(connection, UPLOADER_TIMEOUT_MS, true);

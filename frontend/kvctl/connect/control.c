@@ -106,6 +106,19 @@ control_find_runtime(
 	return status;
 }
 
+bool
+control_find_operator_socket(
+    const struct kvctl *kvctl, char path[PATH_BYTES_MAX])
+{
+	char runtime[PATH_BYTES_MAX];
+	struct error ignored;
+
+	if (control_find_runtime(kvctl, runtime, &ignored) != STATUS_OK)
+		return false;
+	path_join(path, runtime, CONTROL_OPERATOR_SOCKET);
+	return true;
+}
+
 const char *
 control_data_directory(const struct kvctl *kvctl, const char *runtime)
 {

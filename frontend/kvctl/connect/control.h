@@ -24,6 +24,10 @@ struct kvctl;
 enum status control_find_runtime(const struct kvctl *kvctl,
     char path[PATH_BYTES_MAX], struct error *err) MUST_CHECK;
 
+/* Writes the path of that node's socket for its own system user, if it can. */
+bool control_find_operator_socket(
+    const struct kvctl *kvctl, char path[PATH_BYTES_MAX]);
+
 /* Returns --data-dir, or the default that goes with that runtime directory. */
 const char *
 control_data_directory(const struct kvctl *kvctl, const char *runtime);

@@ -81,14 +81,11 @@ unfinished_import_warn_of_shard(struct failover *nodes, unsigned shard)
 void
 unfinished_import_examine(const struct kvctl *kvctl, json_t *notes)
 {
-	char runtime[PATH_BYTES_MAX];
 	char path[PATH_BYTES_MAX];
 	struct failover nodes;
-	struct error ignored;
 
-	if (control_find_runtime(kvctl, runtime, &ignored) != STATUS_OK)
+	if (!control_find_operator_socket(kvctl, path))
 		return;
-	path_join(path, runtime, CONTROL_OPERATOR_SOCKET);
 	failover_init_one(&nodes, path);
 	nodes.options.timeout_ms = TIMEOUT_MS;
 	if (import_mark_exists(&nodes, true))

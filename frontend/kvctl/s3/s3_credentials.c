@@ -6,6 +6,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/text.h"
+#include "common/codec/json_field.h"
 #include "frontend/kvctl/s3/s3_text.h"
 
 const char *const s3_key_variables[S3_KEY_PARTS] = {
@@ -60,14 +61,6 @@ s3_credentials_set_expiry(struct s3_credentials *out, const char *time,
 	return STATUS_OK;
 }
 
-static const char *
-member_text(const json_t *object, const char *name)
-{
-	const char *text = json_string_value(json_object_get(object, name));
-
-	return text != NULL ? text : "";
-}
-
 static enum status
 decode_bearer(const json_t *root, struct s3_credentials *out, struct error *err)
 {
@@ -75,7 +68,7 @@ decode_bearer(const json_t *root, struct s3_credentials *out, struct error *err)
 	    json_integer_value(json_object_get(root, "expires_in"));
 
 	if (set_part(out->token, sizeof(out->token),
-		slice_of_string(member_text(root, "access_token")),
+		slice_of_string(field_text(root, "access_token")),
 		"access_token", err) != STATUS_OK)
 		return err->code;
 	if (out->token[0] == '\0')
@@ -99,13 +92,13 @@ decode_keys(const json_t *root, enum s3_json_kind kind, uint64_t now_s,
 	    json_integer_value(json_object_get(root, "Version")) != 1)
 		return error_set(err, STATUS_INVALID, "Version must be 1");
 	for (size_t i = 0; i < S3_KEY_PARTS; i++)
-		values[i] = slice_of_string(member_text(root, names[i]));
+		values[i] = slice_of_string(field_text(root, names[i]));
 	if (s3_credentials_set(out, values, names, err) != STATUS_OK)
 		return err->code;
 	return expiry == NULL || json_is_null(expiry)
 	    ? STATUS_OK
 	    : s3_credentials_set_expiry(
-		  out, member_text(root, "Expiration"), now_s, err);
+		  out, field_text(root, "Expiration"), now_s, err);
 }
 
 enum status

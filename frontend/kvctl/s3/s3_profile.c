@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "common/base/text.h"
+#include "common/base/word.h"
 #include "frontend/kvctl/s3/s3_text.h"
 
 /* A setting in one of the files. */
@@ -70,13 +70,6 @@ is_section(
 	return slice_equal(s3_profile_bare(name), query->section);
 }
 
-static bool
-is_name(struct slice name, const char *wanted)
-{
-	return name.size == strlen(wanted) &&
-	    strncasecmp(wanted, (const char *)name.data, name.size) == 0;
-}
-
 /* Returns true if the line is "NAME = VALUE" or "NAME: VALUE". */
 static bool
 split_setting(struct slice line, struct slice *name, struct slice *value)
@@ -127,9 +120,9 @@ search(const struct s3_profile *profile, enum s3_profile_kind kind,
 			    ? indent
 			    : SIZE_MAX;
 		}
-		if (is_name(name, query->name) &&
+		if (slice_is_word(name, query->name) &&
 		    (query->group != NULL
-			    ? is_nested && is_name(group, query->group)
+			    ? is_nested && slice_is_word(group, query->group)
 			    : !is_nested))
 			*found = value;
 	}

@@ -13,7 +13,6 @@ bool
 local_shard_read_report(
     const struct kvctl *kvctl, uint64_t timeout_ms, struct shard_report *out)
 {
-	char runtime[PATH_BYTES_MAX];
 	char path[PATH_BYTES_MAX];
 	const struct client_options options = {.endpoint = path,
 	    .connect_timeout_ms = timeout_ms,
@@ -23,9 +22,8 @@ local_shard_read_report(
 	enum status status;
 
 	*out = (struct shard_report){0};
-	if (control_find_runtime(kvctl, runtime, &ignored) != STATUS_OK)
+	if (!control_find_operator_socket(kvctl, path))
 		return false;
-	path_join(path, runtime, CONTROL_OPERATOR_SOCKET);
 	if (client_open(&options, &client, &ignored) != STATUS_OK)
 		return false;
 	status = shard_call(client,
