@@ -166,6 +166,8 @@ front_shard_redirect(
 	const struct shard_info *owner;
 	const struct shard_node *node;
 
+	/* The store or a TCP worker may have refused by a newer table. */
+	front->is_fresh = false;
 	if (!is_live(front, err))
 		return NULL;
 	owner = slot < 0 ? NULL : shard_map_owner(front_shard_map(front), slot);
