@@ -100,6 +100,7 @@ bridged_add(struct bridged_call *bridged, const struct slice *words,
 	/* The reply is QUEUED, and the result is part of that of EXEC. */
 	bridged->setup_count += bridged->head.is_transaction;
 	exchange->only_reads &= command_filter_only_reads(words, count);
+	bridged->runs_script |= command_filter_runs_script(words, count);
 	return true;
 }
 
@@ -183,6 +184,7 @@ reset_call(struct bridged_call *bridged, const struct http_call *call,
 	bridged->reply_number = session_next_reply(call->session);
 	bridged->setup_count = bridged->conflict_count = 0;
 	bridged->slot = SLOT_NONE;
+	bridged->runs_script = false;
 	bridged->exchange.command_count = 0;
 	bridged->exchange.only_reads = true;
 	bridged->exchange.is_status = false;
@@ -223,6 +225,19 @@ bridged_call_run(const struct bridged_route *route, struct http_call *call,
 
 /* The response */
 
+/*
+ * A script can return any error after it has written. The node's own refusals
+ * come with a failure status, or say that nothing was applied.
+ */
+static bool
+may_be_from_script(const struct bridged_call *bridged, struct slice error)
+{
+	static const char refusal[] = "not applied";
+
+	return bridged->runs_script && bridged->failure == STATUS_OK &&
+	    memmem(error.data, error.size, refusal, strlen(refusal)) == NULL;
+}
+
 bool
 bridged_check(struct bridged_call *bridged, struct slice replies,
     struct http_problem *problem)
@@ -237,6 +252,9 @@ bridged_check(struct bridged_call *bridged, struct slice replies,
 	error_status_set(problem, error.text, bridged->failure);
 	if (problem->outcome == HTTP_OUTCOME_APPLIED)
 		problem->limit = bridge_reply_bytes_max();
+	else if (problem->outcome == HTTP_OUTCOME_NOT_APPLIED &&
+	    may_be_from_script(bridged, error.text))
+		problem->outcome = HTTP_OUTCOME_NONE;
 	slot = error_status_moved_slot(error.text);
 	/* Without shards, the error is one that a script has made up. */
 	if (slot < 0 || !session->front->is_sharded)

@@ -39,6 +39,7 @@ struct bridged_call {
 	enum http_verb verb;
 	struct buffer target;
 	bool declines_redirects;
+	bool runs_script;
 	uint32_t reply_number;
 	uint32_t setup_count; /* the replies that only report success */
 	unsigned conflict_count;

@@ -90,3 +90,9 @@ command_filter_only_reads(const struct slice *words, uint32_t count)
 	    ((command->flags & (CMD_READONLY | CMD_SCRIPT)) == CMD_READONLY &&
 		!slice_is_word(words[0], "ft.cursor"));
 }
+
+bool
+command_filter_runs_script(const struct slice *words, uint32_t count)
+{
+	return (resp_command_of(words, count)->flags & CMD_SCRIPT) != 0;
+}

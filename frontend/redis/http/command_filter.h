@@ -23,4 +23,7 @@ bool command_filter_allows(
 /* Returns true if a known command changes nothing, and so may run twice. */
 bool command_filter_only_reads(const struct slice *words, uint32_t count);
 
+/* Returns true if a known command runs a script or a function. */
+bool command_filter_runs_script(const struct slice *words, uint32_t count);
+
 #endif
