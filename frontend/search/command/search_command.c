@@ -1,5 +1,7 @@
 #include "frontend/search/command/search_command.h"
 
+#include "common/base/arithmetic.h"
+
 void
 search_command_init(
     struct search_command *command, const struct command_setup *setup)
@@ -29,9 +31,11 @@ search_command_init(
 	command->state = budget_new(budget, setup->type->state_bytes);
 	/*
 	 * Parsing has its own time, since a query may have waited past its end.
+	 * Nothing else runs meanwhile, so the queries of a MULTI share that.
 	 */
 	budget->timeout_ms = clock_monotonic_ms(setup->clock) -
-	    setup->begun_ms + QUERY_TIMEOUT_DEFAULT_MS;
+	    setup->begun_ms +
+	    u64_excess(QUERY_TIMEOUT_DEFAULT_MS, setup->parsed_ms);
 	setup->type->parse(command, &args);
 	arguments_refuse(&args, NULL);
 	budget->timeout_ms = command->query.timeout_ms;

@@ -37,6 +37,7 @@ struct command_setup {
 	struct source *source;
 	const struct clock *clock;
 	uint64_t begun_ms;
+	uint64_t parsed_ms; /* used up by the earlier queries of its MULTI */
 	struct query_memory *memory;
 	struct match_scratch *scratch;
 	struct cursors *cursors;

@@ -18,6 +18,7 @@ struct queued_request {
 	struct ipc_request *ipc; /* NULL once it is answered */
 	struct arena memory;
 	uint64_t begun_ms;
+	uint64_t parsed_ms; /* the time that parsing its queries has taken */
 	bool is_running;
 	struct index_query *queries; /* several for a MULTI */
 	size_t count;
@@ -132,6 +133,7 @@ static void
 prepare_query(struct queued_request *request, struct index_query *query,
     struct index *index)
 {
+	uint64_t start_ms = clock_monotonic_ms(&clock_system);
 	struct query_queue *queue = request->queue;
 
 	if (queue->scratch == NULL)
@@ -140,9 +142,11 @@ prepare_query(struct queued_request *request, struct index_query *query,
 	    (struct command_setup){.source = &request->source.source,
 		.clock = &clock_system,
 		.begun_ms = request->begun_ms,
+		.parsed_ms = request->parsed_ms,
 		.memory = &queue->memory,
 		.scratch = queue->scratch,
 		.cursors = &queue->cursors});
+	request->parsed_ms += clock_monotonic_ms(&clock_system) - start_ms;
 }
 
 static void
