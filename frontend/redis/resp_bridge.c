@@ -53,13 +53,21 @@ find_obstacle(const struct resp *resp)
 static bool
 parse_command(struct session *session, struct request *request)
 {
+	const struct resp *resp = session->protocol_state;
 	const char *obstacle;
 
 	if (!redis_protocol.parse(session, request))
 		return false;
 	if (request->class == REQUEST_REFUSED)
 		return true;
-	obstacle = find_obstacle(session->protocol_state);
+	obstacle = find_obstacle(resp);
+	/*
+	 * A conditional write that a rate limit refuses must cost nothing,
+	 * whether its WATCH or its EXEC is refused.
+	 */
+	request->is_uncharged = obstacle != NULL
+	    ? resp->bridge.failure == STATUS_LIMITED
+	    : resp->call.command->kind == KIND_WATCH;
 	if (obstacle != NULL) {
 		resp_write_error(request->out, "%s", obstacle);
 		request->class = REQUEST_REFUSED;

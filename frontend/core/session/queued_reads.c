@@ -238,10 +238,12 @@ enqueue(struct session *session, struct request *request)
 	};
 	if (front->trace != NULL)
 		marker->is_traced = trace_written(session, request, false);
-	buffer_clear(request->out, SIZE_MAX);
 	buffer_append(request->out, &trial, sizeof(trial));
 	session->protocol->queued_reads->encode(session, request, request->out);
-	sized_append(&session->writes.replies, buffer_slice(request->out));
+	sized_append(&session->writes.replies,
+	    text_behind(buffer_slice(request->out), trial.reply_bytes));
+	/* The rate limits count this reply, since the real one comes later. */
+	request->out->end = request->out->start + trial.reply_bytes;
 	pending_writes_push(&session->writes, marker);
 }
 

@@ -289,6 +289,9 @@ struct session {
 	struct client_use *address;
 	struct client_use *user; /* NULL also as long as he is nobody by name */
 	uint64_t counted_bytes; /* of all that was taken of the stream */
+	/* Charged for the SELECT, MULTI or queued commands just taken. */
+	uint64_t prelude_requests;
+	uint64_t prelude_bytes;
 	struct paced_session *paced; /* write_pacing.h; usually NULL */
 	/* For trace.h: the request that waits, by its place, and since when. */
 	uint64_t held_place;

@@ -22,6 +22,7 @@ session_limits_leave(struct session *session)
 	client_limits_leave(session->address);
 	client_limits_leave(session->user);
 	session->address = session->user = NULL;
+	session->prelude_requests = session->prelude_bytes = 0;
 }
 
 void
@@ -78,7 +79,19 @@ session_limits_charge(struct session *session, const struct request *request)
 	    buffer_size(request->out) - request->mark;
 
 	session->counted_bytes = taken_bytes;
-	if (!request->is_excess)
+	if (request->is_uncharged && !request->is_excess)
+		return;
+	/* Otherwise each retry of a transaction would prolong the refusals. */
+	if (request->is_excess)
+		client_limits_refund(&front->client_limits, use_of(session),
+		    session->prelude_requests, session->prelude_bytes);
+	else
 		client_limits_charge(&front->client_limits, use_of(session),
 		    bytes, loop_now_ns(front->loop));
+	if (request->is_certain) {
+		session->prelude_requests++;
+		session->prelude_bytes += bytes;
+	} else {
+		session->prelude_requests = session->prelude_bytes = 0;
+	}
 }

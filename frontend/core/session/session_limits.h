@@ -31,7 +31,8 @@ session_limits_check(struct session *session, struct error *err) MUST_CHECK;
 
 /*
  * With an `address`: counts a request that was taken off the stream, whatever
- * of it was taken before, and its reply.
+ * of it was taken before, and its reply. If the limits have refused it, takes
+ * back the charges for the SELECT, MULTI or queued commands just before it.
  */
 void
 session_limits_charge(struct session *session, const struct request *request);

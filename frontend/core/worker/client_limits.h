@@ -72,6 +72,10 @@ enum status client_limits_check(const struct client_limits *limits,
 void client_limits_charge(const struct client_limits *limits,
     struct client_use *use, uint64_t bytes, uint64_t now_ns);
 
+/* Takes back earlier charges. */
+void client_limits_refund(const struct client_limits *limits,
+    struct client_use *use, uint64_t requests, uint64_t bytes);
+
 /* Call periodically: forgets the clients that have disconnected. */
 void client_limits_sweep(struct client_limits *limits, uint64_t now_ns);
 

@@ -82,6 +82,7 @@ struct request {
 	/* WRITE: it may only read, like a script or a large read. */
 	bool may_only_read;
 	bool is_excess; /* refused, since its client has asked for too much */
+	bool is_uncharged; /* it does not count towards the rate limits */
 	bool is_denied; /* the client may not do that */
 	bool is_long; /* it has taken several runs, and does not run anew */
 	/* If it is not whole: */

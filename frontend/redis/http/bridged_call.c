@@ -217,6 +217,8 @@ bridged_call_run(const struct bridged_route *route, struct http_call *call,
 	    &bridged->exchange.request, slice_of_string(BRIDGE_END));
 	bridge_start(call->tools->bridge, &bridged->exchange);
 	memcpy(request->write.note, &pending, sizeof(pending));
+	/* The TCP worker charges the commands to their user. */
+	request->is_uncharged = true;
 	/* The client's next request waits, since it must see this one. */
 	request->is_pause = !request->is_last;
 	request->is_last = true;
