@@ -207,9 +207,9 @@ passes_trial(struct session *session, struct request *request)
 	struct front *front = session->front;
 	bool passes;
 
-	session->is_in_trial = true;
+	session->is_in_trial = front->tally.lookups.ignores_keys = true;
 	passes = session->protocol->queued_reads->try_out(session, request);
-	session->is_in_trial = false;
+	session->is_in_trial = front->tally.lookups.ignores_keys = false;
 	front->tally.lookups.totals = request->lookups;
 	/* A refresh during the trial, as for its rights, may have failed. */
 	return passes && buffer_size(request->out) <= QUEUED_REPLY_BYTES_MAX &&

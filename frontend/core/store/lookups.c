@@ -42,7 +42,7 @@ note_key(struct lookups *lookups, struct slice key, bool found)
 {
 	uint64_t hash;
 
-	if (!found || key.size == 0)
+	if (!found || key.size == 0 || lookups->ignores_keys)
 		return;
 	hash = hash64(key);
 	lookups->hashes[lookups->hash_count++] =

@@ -38,6 +38,7 @@ struct lookups {
 	const struct usage_reader *usage; /* borrowed, as the next two */
 	struct access_log *log;
 	struct use_history *history;
+	bool ignores_keys; /* the read will run again, and use them then */
 	/* Not in the log yet: */
 	unsigned hash_count;
 	uint32_t hashes[LOOKUP_HASHES_MAX];
