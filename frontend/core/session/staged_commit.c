@@ -1,7 +1,9 @@
 #include "frontend/core/session/staged_commit.h"
 
 #include "common/base/mem.h"
+#include "common/command/event_label.h"
 #include "common/loop/loop.h"
+#include "common/types/type_encoding.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/session_stop.h"
@@ -72,6 +74,16 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 }
 
 static bool
+add_label(struct batch_builder *batch, enum event_label label,
+    const struct command *about)
+{
+	const struct command command =
+	    event_label_command(label, about->database, about->key);
+
+	return batch_builder_add(batch, &command);
+}
+
+static bool
 add_commands(struct batch_builder *batch, const void *source)
 {
 	const struct staged_commit *commit = source;
@@ -83,12 +95,24 @@ add_commands(struct batch_builder *batch, const void *source)
 	bool group_end;
 
 	while (batch_cursor_next(&rest, &command, &group_end)) {
+		const struct command begun = command;
+		bool moves = staging_moves(commit->staging, &command, rest);
+
+		/* A move must have the event of the write that it replaces. */
+		if (moves &&
+		    !add_label(batch,
+			event_label_find(
+			    mutation_command_of(command.value)->event),
+			&command))
+			return false;
 		if (!staging_add(commit->staging, &command, &rest, batch))
 			return false;
 		while (counted.next < rest.next &&
 		    batch_cursor_next(&counted, &command, &group_end))
 			commit->positions[count++] =
 			    batch->end.command_count - first - 1;
+		if (moves && !add_label(batch, EVENT_LABEL_NONE, &begun))
+			return false;
 	}
 	return true;
 }

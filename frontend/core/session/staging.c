@@ -366,6 +366,13 @@ staging_commands(const struct staging *staging)
 }
 
 bool
+staging_moves(const struct staging *staging, const struct command *command,
+    struct batch_cursor rest)
+{
+	return staging != NULL && take_run(command, staging->bytes_min, &rest);
+}
+
+bool
 staging_add(const struct staging *staging, const struct command *command,
     struct batch_cursor *rest, struct batch_builder *batch)
 {

@@ -41,6 +41,10 @@ void staging_close(struct staging *staging);
 /* Returns the copy of the commands, for batch_cursor_at_start(). */
 const struct batch *staging_commands(const struct staging *staging);
 
+/* Returns true if staging_add() would add a move for this command. */
+bool staging_moves(const struct staging *staging, const struct command *command,
+    struct batch_cursor rest);
+
 /*
  * Adds one of those commands to `batch`. If it begins a staged value, adds a
  * move instead, and skips the value's other commands in `rest`. With a NULL
