@@ -16,15 +16,26 @@
 #define PATH_STEPS_PER_BYTE 4
 #define PATH_TOO_COSTLY "the path takes too many steps in this document"
 
-/* Returns false if the path is too costly. */
-static bool
-select_matches(const struct source *source, const struct index_field *field,
-    document_visitor *visit, void *context)
+/* Returns what is left of the path's budget. */
+static struct document_budget
+select_within_budget(const struct source *source,
+    const struct index_field *field, document_visitor *visit, void *context)
 {
 	struct document_budget budget = {.steps = PATH_STEPS_MIN +
 		PATH_STEPS_PER_BYTE * (int64_t)source->json.size};
 
 	document_select(source->json, &field->path, &budget, visit, context);
+	return budget;
+}
+
+/* Returns false if the path is too costly. */
+static bool
+select_matches(const struct source *source, const struct index_field *field,
+    document_visitor *visit, void *context)
+{
+	const struct document_budget budget =
+	    select_within_budget(source, field, visit, context);
+
 	return !document_is_exhausted(&budget);
 }
 
@@ -190,6 +201,7 @@ field_load(struct source *source, const struct index_field *field,
     bool as_array, size_t bytes_max, struct buffer *out, struct error *err)
 {
 	struct load load = {.out = out, .bytes_max = bytes_max};
+	struct document_budget budget;
 	struct slice value;
 
 	buffer_clear(out, SIZE_MAX);
@@ -198,12 +210,17 @@ field_load(struct source *source, const struct index_field *field,
 			return LOADED_NOTHING;
 		load.found = LOADED_TEXT;
 		buffer_append_slice(out, value);
-	} else if (!select_matches(source, field,
-		       as_array ? load_next : load_first, &load)) {
-		error_set(err, STATUS_INVALID, "ERR " PATH_TOO_COSTLY);
-	} else if (as_array) {
-		buffer_append_byte(out, ']');
+		return load.found;
 	}
+	budget = select_within_budget(
+	    source, field, as_array ? load_next : load_first, &load);
+	if (budget.regex_problem != NULL)
+		error_set(err, STATUS_INVALID, "ERR the regular expression %s",
+		    budget.regex_problem);
+	else if (document_is_exhausted(&budget))
+		error_set(err, STATUS_INVALID, "ERR " PATH_TOO_COSTLY);
+	else if (as_array)
+		buffer_append_byte(out, ']');
 	return load.found;
 }
 
