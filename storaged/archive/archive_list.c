@@ -2,15 +2,23 @@
 
 #include <string.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/command/batch.h"
+#include "common/command/bundle.h"
 #include "common/journal/journal_format.h"
 #include "common/os/archive_state.h"
 #include "common/os/time_note.h"
 #include "common/os/file_tree.h"
 #include "common/store/store_files.h"
 #include "storaged/archive/timeline_stop.h"
+#include "storaged/backup/backup_order.h"
 #include "storaged/inspect/data_folder.h"
+
+/* Names and notes have whole seconds. */
+#define DUE_SLACK_MS 2000
+/* A deposed leader stamps entries for at most this long after its successor. */
+#define LEADER_OVERLAP_MS 60000
 
 /* How certain it is that a timeline continues a backup. */
 enum match {
@@ -154,9 +162,10 @@ on_record(void *context, uint64_t first_sequence, uint64_t count,
 	return error_set(err, STATUS_SHUTDOWN, "one is enough");
 }
 
-static void
-probe_record(const struct archive_timeline *timeline, uint64_t after_sequence,
-    struct probe *probe)
+/* Returns true if it has read up to the end, and found no damage. */
+static bool
+read_after(const struct archive_timeline *timeline, uint64_t after_sequence,
+    journal_on_record *on_each, void *context)
 {
 	struct journal_options journal = {
 	    .fs = file_system_real(),
@@ -167,11 +176,125 @@ probe_record(const struct archive_timeline *timeline, uint64_t after_sequence,
 	struct journal_recovery report;
 	struct error ignored;
 
-	(void)!journal_read(
-	    &journal, after_sequence, on_record, probe, &report, &ignored);
+	return journal_read(&journal, after_sequence, on_each, context, &report,
+		   &ignored) == STATUS_OK;
 }
 
-/* Of a log the terms are compared when it is read. */
+bool
+archive_backup_is_due(const struct archive_backup *backup, uint64_t archived_ms)
+{
+	return archived_ms > DUE_SLACK_MS +
+	    u64_max(
+		backup_order_name_time(backup->name) * 1000, backup->clock_ms);
+}
+
+/* Looks for a backup's last entry, whose stamp is the backup's clock. */
+struct log_probe {
+	archive_decode_entry *decode_entry;
+	const struct archive_backup *backup;
+	uint64_t index; /* of the last entry that was read */
+	bool has_clock; /* an entry had that stamp */
+	bool differs; /* the last entry with its index has another stamp */
+};
+
+static enum status
+on_first_entry(void *context, uint64_t first_sequence, uint64_t count,
+    struct slice payload, struct error *err)
+{
+	struct log_probe *probe = context;
+	struct archive_entry entry;
+
+	if (probe->decode_entry(payload, &entry, err) == STATUS_OK)
+		probe->index = entry.index;
+	return error_set(err, STATUS_SHUTDOWN, "one is enough");
+}
+
+/* Returns the sequence before the segment that may have the backup's entry. */
+static uint64_t
+find_segment(const struct archive_timeline *timeline, struct log_probe probe)
+{
+	uint64_t after_sequence = timeline->origin.first_sequence - 1;
+	struct number_list segments;
+	struct error ignored;
+
+	if (store_files_read(timeline->path, STORE_SEGMENT, &segments,
+		&ignored) != STATUS_OK)
+		return after_sequence;
+	for (size_t low = 0, high = segments.count; low + 1 < high;) {
+		size_t middle = low + (high - low) / 2;
+		struct journal_segment_header header;
+		char path[PATH_BYTES_MAX];
+
+		store_file_path(path, timeline->path, STORE_SEGMENT,
+		    segments.numbers[middle]);
+		probe.index = UINT64_MAX;
+		if (data_folder_read_segment(path, &header))
+			(void)read_after(timeline, header.first_sequence - 1,
+			    on_first_entry, &probe);
+		if (probe.index > probe.backup->applied_index) {
+			high = middle;
+			continue;
+		}
+		low = middle;
+		after_sequence = header.first_sequence - 1;
+	}
+	number_list_deinit(&segments);
+	return after_sequence;
+}
+
+/* Reads on after a difference, because a later entry may replace that one. */
+static enum status
+on_entry(void *context, uint64_t first_sequence, uint64_t count,
+    struct slice payload, struct error *err)
+{
+	struct log_probe *probe = context;
+	const struct archive_backup *backup = probe->backup;
+	struct archive_entry entry;
+	struct bundle bundle = {0};
+	uint64_t stamp_ms = 0;
+
+	if (probe->decode_entry(payload, &entry, err) != STATUS_OK)
+		return err->code;
+	if (entry.bundle.size > 0 &&
+	    bundle_decode(entry.bundle, &bundle, err) == STATUS_OK)
+		stamp_ms = bundle.stamp_ms;
+	bundle_deinit(&bundle);
+	probe->index = entry.index;
+	/* Time does not go back, so the clock may be an earlier stamp. */
+	probe->has_clock |= stamp_ms == backup->clock_ms;
+	if (entry.index == backup->applied_index)
+		probe->differs = stamp_ms > backup->clock_ms ||
+		    (stamp_ms > 0 && !probe->has_clock);
+	/* The backup may have a part of the next entry. */
+	if (entry.index == backup->applied_index + 1 &&
+	    stamp_ms == backup->clock_ms)
+		probe->differs = false;
+	return entry.index >= backup->applied_index &&
+		(!probe->differs ||
+		    stamp_ms > backup->clock_ms + LEADER_OVERLAP_MS)
+	    ? error_set(err, STATUS_SHUTDOWN, "that is past the backup")
+	    : STATUS_OK;
+}
+
+/* Two copies of a member's volume reuse both indexes and terms. */
+static bool
+is_other_log(const struct archive_list *list,
+    const struct archive_timeline *timeline,
+    const struct archive_backup *backup)
+{
+	struct log_probe probe = {
+	    .decode_entry = list->decode_entry, .backup = backup};
+	bool is_at_end;
+
+	if (list->decode_entry == NULL ||
+	    !archive_backup_is_due(backup, timeline->complete_ms))
+		return false;
+	is_at_end = read_after(
+	    timeline, find_segment(timeline, probe), on_entry, &probe);
+	return probe.differs ||
+	    (is_at_end && probe.index < backup->applied_index);
+}
+
 static enum match
 match_log(const struct archive_list *list,
     const struct archive_timeline *timeline,
@@ -180,10 +303,12 @@ match_log(const struct archive_list *list,
 	struct probe probe = {.backup = backup};
 
 	if (archive_list_is_of(list, timeline, backup->store_id))
-		return MATCH_CERTAIN;
+		return is_other_log(list, timeline, backup) ? MATCH_NONE
+							    : MATCH_CERTAIN;
 	if (timeline->has_writer)
 		return MATCH_NONE;
-	probe_record(timeline, timeline->origin.first_sequence - 1, &probe);
+	(void)read_after(
+	    timeline, timeline->origin.first_sequence - 1, on_record, &probe);
 	return probe.is_batch ? MATCH_NONE : MATCH_POSSIBLE;
 }
 
@@ -203,8 +328,11 @@ match(const struct archive_list *list, const struct archive_timeline *timeline,
 	/* The backup's last batch has been pruned. */
 	if (timeline->origin.first_sequence == backup->sequence + 1)
 		return MATCH_CERTAIN;
-	if (backup->sequence > 0)
-		probe_record(timeline, backup->sequence - 1, &probe);
+	/* A copy of the volume may have written more than its original. */
+	if (backup->sequence > 0 &&
+	    read_after(timeline, backup->sequence - 1, on_record, &probe) &&
+	    archive_backup_is_due(backup, timeline->complete_ms))
+		return MATCH_NONE;
 	return probe.match;
 }
 

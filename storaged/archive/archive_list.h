@@ -5,7 +5,7 @@
  * Several nodes may write to one archive, and two of them may be clones of one
  * machine, with the same store id. A backup therefore belongs to the timeline
  * that has the backup's last batch at its sequence. Times decide only if
- * several timelines have it, or none.
+ * several timelines have it, or if it may not have been archived yet.
  *
  * Ownership  The list owns its timelines.
  */
@@ -19,6 +19,7 @@
 #include "common/base/status.h"
 #include "common/journal/journal.h"
 #include "common/os/path.h"
+#include "storaged/archive/archive_read.h"
 #include "storaged/archive/timeline_writer.h"
 #include "storaged/backup/backup_folder.h"
 
@@ -46,6 +47,8 @@ struct archive_timeline {
 struct archive_list {
 	struct archive_timeline *timelines;
 	size_t count;
+	/* Set it to tell the copies of one member apart. May be NULL. */
+	archive_decode_entry *decode_entry;
 };
 
 /* `archive` may also be the path of one timeline: then there is no other. */
@@ -61,6 +64,13 @@ struct archive_backup {
 	uint64_t clock_ms;
 	uint64_t applied_index; /* of the replicated log; 0 without one */
 };
+
+/*
+ * Returns true if an archive that is complete up to that time would have the
+ * backup's last batch, unless the backup is from another copy of the store.
+ */
+bool archive_backup_is_due(
+    const struct archive_backup *backup, uint64_t archived_ms);
 
 /* Returns the timeline that continues the backup; NULL if none does. */
 const struct archive_timeline *archive_list_find(

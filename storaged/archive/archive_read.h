@@ -29,14 +29,16 @@ struct archive_entry {
 	struct slice bundle; /* empty: no commands */
 };
 
+/* Decodes a record of the replicated log. */
+typedef enum status archive_decode_entry(
+    struct slice record, struct archive_entry *out, struct error *err);
+
 struct archive_source {
 	const char *timeline;
 	const uint8_t *store_id; /* 16 bytes */
 	/* Records after this point are read; NULL: all records. */
 	const struct recovery_point *after;
-	/* Of a record of the replicated log. */
-	enum status (*decode_entry)(
-	    struct slice record, struct archive_entry *out, struct error *err);
+	archive_decode_entry *decode_entry;
 };
 
 /* Another status than OK ends the reading, and is returned. */

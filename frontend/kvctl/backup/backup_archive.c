@@ -19,8 +19,9 @@
 #include "storaged/backup/backup_folder.h"
 
 /* An audit entry writes nothing. */
-static enum status
-decode_entry(struct slice record, struct archive_entry *out, struct error *err)
+enum status
+backup_archive_decode_entry(
+    struct slice record, struct archive_entry *out, struct error *err)
 {
 	struct log_entry entry;
 
@@ -62,7 +63,7 @@ backup_archive_roll(const char *backup, const char *timeline,
 
 	restore->backup = backup;
 	restore->source = (struct archive_source){
-	    .timeline = timeline, .decode_entry = decode_entry};
+	    .timeline = timeline, .decode_entry = backup_archive_decode_entry};
 	status = archive_restore_run(restore, err);
 	restore->backup = restore->source.timeline = NULL;
 	return status;
@@ -84,7 +85,8 @@ stop_at_write(void *context, uint64_t first_sequence, const struct batch *batch,
 static uint64_t
 find_next_write(const char *path, const char *name)
 {
-	struct archive_source source = {.decode_entry = decode_entry};
+	struct archive_source source = {
+	    .decode_entry = backup_archive_decode_entry};
 	const struct archive_timeline *timeline;
 	char folder[PATH_BYTES_MAX];
 	char archive[PATH_BYTES_MAX];
@@ -98,6 +100,7 @@ find_next_write(const char *path, const char *name)
 	if (archive_backup_read(folder, name, &backup, &ignored) != STATUS_OK ||
 	    archive_list_read(archive, &list, &ignored) != STATUS_OK)
 		return 0;
+	list.decode_entry = backup_archive_decode_entry;
 	timeline = archive_list_find(&list, &backup);
 	if (timeline != NULL) {
 		source.timeline = timeline->path;
@@ -144,7 +147,7 @@ backup_archive_read_end(const char *backup, const uint8_t *store_id,
 {
 	const struct archive_source source = {.timeline = timeline,
 	    .store_id = store_id,
-	    .decode_entry = decode_entry};
+	    .decode_entry = backup_archive_decode_entry};
 
 	*out_ms = 0;
 	return archive_read_on(backup, &source, note_time, out_ms, err);
@@ -281,7 +284,7 @@ read_timeline(struct log_run *run, const struct archive_timeline *timeline,
 	struct archive_source source = {
 	    .timeline = timeline->path,
 	    .store_id = find_store(run->backups, timeline),
-	    .decode_entry = decode_entry,
+	    .decode_entry = backup_archive_decode_entry,
 	};
 	char backup[PATH_BYTES_MAX];
 	enum status status = archive_read(&source, on_batch, run, err);

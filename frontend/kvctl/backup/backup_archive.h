@@ -4,10 +4,16 @@
 #ifndef FRONTEND_KVCTL_BACKUP_BACKUP_ARCHIVE_H
 #define FRONTEND_KVCTL_BACKUP_BACKUP_ARCHIVE_H
 
+#include "common/base/slice.h"
 #include "common/base/status.h"
 #include "frontend/kvctl/cli/kvctl.h"
 
+struct archive_entry;
 struct archive_restore;
+
+/* An archive_decode_entry (storaged/archive/archive_read.h). */
+enum status backup_archive_decode_entry(struct slice record,
+    struct archive_entry *out, struct error *err) MUST_CHECK;
 
 /* Runs archive_restore_run(). The caller has set `target` and `until_ms`. */
 enum status backup_archive_roll(const char *backup, const char *timeline,

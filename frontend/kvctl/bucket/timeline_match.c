@@ -24,11 +24,15 @@ is_earlier(
 	return strcmp(timeline->place.name, backup->name) <= 0;
 }
 
-/* Not every entry has a stamp, so in a log a difference proves nothing. */
+/*
+ * In a log, a difference proves something only if the entry has a stamp of its
+ * own, and `is_final` says that no later entry has replaced it.
+ */
 static enum match
-compare_records(
-    struct slice segment, bool is_log, uint64_t position, uint64_t clock_ms)
+compare_records(struct slice segment, bool is_log, bool is_final,
+    uint64_t position, uint64_t clock_ms)
 {
+	enum match match = MATCH_POSSIBLE;
 	struct segment_reader reader;
 	struct segment_record record;
 	uint64_t stamp_ms = 0;
@@ -45,8 +49,17 @@ compare_records(
 			return MATCH_CERTAIN;
 		if (summary.last_position >= position && !is_log)
 			return MATCH_NONE;
+		/* The clock may also be that of a neighbouring entry. */
+		if (stamp_ms == clock_ms &&
+		    summary.last_position <= position + 1) {
+			is_final = false;
+			match = MATCH_POSSIBLE;
+		}
+		if (is_final && summary.last_position == position &&
+		    summary.stamp_ms > 0)
+			match = MATCH_NONE;
 	}
-	return MATCH_POSSIBLE;
+	return match;
 }
 
 /* Returns the first piece that is not wholly before the position, or NULL. */
@@ -68,9 +81,17 @@ compare_start(const struct timeline_scan *scan,
     const struct archive_backup *backup, enum match *out, struct error *err)
 {
 	const struct archive_piece *start = find_start(scan);
+	const struct archive_piece *head = &scan->timeline->head;
+	/* The first layout records neither positions nor rewinds of a log. */
+	bool is_due = head->kind != PIECE_SEGMENT &&
+	    archive_backup_is_due(backup, head->archived_s * 1000);
 	struct piece_content content = {0};
 	enum status status;
 
+	/* A copy of the volume may have written more than its original. */
+	*out = MATCH_NONE;
+	if (is_due && head->last_position < scan->position)
+		return STATUS_OK;
 	*out = MATCH_POSSIBLE;
 	if (start == NULL || start->first_position > scan->position) {
 		/* A restored store's journal begins after its backup. */
@@ -80,8 +101,10 @@ compare_start(const struct timeline_scan *scan,
 		return STATUS_OK;
 	}
 	status = bucket_timeline_get(scan->timeline, start, &content, err);
-	*out = compare_records(
-	    content.segment, start->is_log, scan->position, backup->clock_ms);
+	*out = compare_records(content.segment, start->is_log,
+	    is_due && start->kind != PIECE_SEGMENT &&
+		head->rewound_position < scan->position,
+	    scan->position, backup->clock_ms);
 	buffer_deinit(&content.bytes);
 	return status == STATUS_CORRUPT ? STATUS_OK : status;
 }

@@ -81,6 +81,21 @@ add_timelines(struct survey *survey, struct place *place)
 				    place->backups[k].entry.store_id);
 }
 
+static bool
+was_archiving(
+    const struct archive_list *list, const struct archive_backup *backup)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		const struct archive_timeline *timeline = &list->timelines[i];
+
+		if (archive_list_is_of(list, timeline, backup->store_id) &&
+		    strcmp(timeline->name, backup->name) <= 0 &&
+		    archive_backup_is_due(backup, timeline->complete_ms))
+			return true;
+	}
+	return false;
+}
+
 enum status
 place_local_attach(struct survey *survey, struct place *place,
     const char *archive, struct error *err)
@@ -92,6 +107,7 @@ place_local_attach(struct survey *survey, struct place *place,
 		    archive);
 	else if (archive_list_read(archive, &place->archive, err) != STATUS_OK)
 		(void)error_copy(&place->archive_problem, err);
+	place->archive.decode_entry = backup_archive_decode_entry;
 	add_timelines(survey, place);
 	for (size_t i = 0; i < place->backup_count; i++) {
 		struct survey_backup *backup = &place->backups[i];
@@ -101,6 +117,10 @@ place_local_attach(struct survey *survey, struct place *place,
 			continue;
 		timeline =
 		    archive_list_find(&place->archive, &backup->position);
+		/* A copy of a volume has the instance's id too. */
+		if (timeline == NULL &&
+		    was_archiving(&place->archive, &backup->position))
+			backup->provenance.instance_id = 0;
 		if (survey_attach(survey, backup,
 			timeline != NULL ? find_or_add(survey, place, timeline,
 					       backup->entry.store_id)

@@ -76,7 +76,8 @@ find_base_before(const struct planner *planner, const struct branch *branch,
 		if (!is_before(planner, backup, until_ms) ||
 		    !may_be_base(planner, branch, backup))
 			continue;
-		if (backup->problem.code == STATUS_OK && !is_continued &&
+		/* The survey may have taken a copy's backup for its own. */
+		if (backup->problem.code == STATUS_OK &&
 		    planner->survey->probes->continues(
 			branch, backup, &is_continued, err) != STATUS_OK)
 			return err->code;

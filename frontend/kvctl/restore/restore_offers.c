@@ -224,14 +224,22 @@ static void
 complete(const struct restore_offers *offers, struct draft *draft)
 {
 	struct restore_plan plan;
-	struct error err;
+	struct error err = {0};
 	enum status status = try_draft(offers, draft, &plan, &err);
 
 	while (draft->request.name == NULL &&
 	    (amend(draft, &plan, status, offers->survey->now_ms) ||
 		(status == STATUS_OK && avoid_damage(offers, draft, &plan)))) {
+		struct error before = err;
+		bool lacked_base =
+		    status == STATUS_NOT_FOUND && !plan.lacks_moment;
+
 		restore_plan_deinit(&plan);
 		status = try_draft(offers, draft, &plan, &err);
+		/* Without --history, the error names the previous history. */
+		if (lacked_base && status == STATUS_NOT_FOUND &&
+		    draft->names_branch)
+			err = before;
 	}
 	if (status == STATUS_OK)
 		status = error_copy(&err, &draft->loss);
