@@ -316,6 +316,11 @@ check_source_is_lost(struct live_import *live, struct error *err)
 
 	if (redis_source_replication(&live->source, &source, err) != STATUS_OK)
 		return failover_is_passing(err->code) ? STATUS_OK : err->code;
+	if (source.is_loading)
+		return error_set(err, STATUS_INVALID,
+		    "%s is loading its data, which may have newer writes; try "
+		    "again when it has finished",
+		    live->address.endpoint);
 	FOR_EACH_TARGET(target, &live->targets)
 		has_data |= import_mark_is_of(
 		    &target->writer.mark, source.id, source.previous_id);

@@ -122,6 +122,7 @@ parse_replication(struct slice info, struct source_replication *out)
 
 	*out = (struct source_replication){
 	    .offset = redis_info_number(info, "master_repl_offset"),
+	    .is_loading = redis_info_is(info, "loading", "1"),
 	    .is_replica = redis_info_is(info, "role", "slave"),
 	    .is_failing_over = contains(
 		redis_info_find(info, "master_failover_state"), "waiting"),

@@ -43,6 +43,7 @@ struct source_replication {
 	char previous_id[REPLICATION_ID_BYTES + 1]; /* before a promotion */
 	uint64_t offset;
 	unsigned replica_count; /* connected ones, without imports */
+	bool is_loading; /* it has no ids of its data yet */
 	bool is_replica;
 	bool is_failing_over; /* FAILOVER is in progress */
 	bool is_shutting_down; /* SHUTDOWN is waiting for replicas */
