@@ -1,6 +1,7 @@
 #include "frontend/kvctl/import/import_finish.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "common/base/text.h"
 #include "common/codec/append.h"
@@ -68,19 +69,43 @@ read_marks(struct target_set *set, struct marks *out, struct error *err)
 	return STATUS_OK;
 }
 
+/* The reply is an error if the user may not list clients. */
+static enum status
+find_import(void *context, struct redis_client *client, struct error *err)
+{
+	static const char field[] = " name=" IMPORT_CLIENT_NAME " ";
+	const struct redis_reply *reply;
+	bool *is_running = context;
+
+	redis_client_send_line(client, "CLIENT LIST");
+	if (redis_client_receive(client, &reply, err) != STATUS_OK)
+		return err->code;
+	*is_running |= reply->text.size > 0 &&
+	    memmem(reply->text.data, reply->text.size, field, strlen(field)) !=
+		NULL;
+	return STATUS_OK;
+}
+
 /* A running import would have to copy all keys again without its mark. */
 static enum status
 check_stopped(
     struct target_set *set, const struct marks *marks, struct error *err)
 {
 	struct marks later = {0};
+	bool is_running = false;
 	enum status status;
 
 	sleep_ms(OBSERVATION_MS);
+	/* While its source is idle, only its connection shows an import. */
+	FOR_EACH_TARGET(target, set)
+		if (node_link_run(&target->writer.link, find_import,
+			&is_running, err) != STATUS_OK)
+			return err->code;
 	status = read_marks(set, &later, err);
 	if (status == STATUS_OK &&
-	    !slice_equal(
-		buffer_slice(&marks->texts), buffer_slice(&later.texts)))
+	    (is_running ||
+		!slice_equal(
+		    buffer_slice(&marks->texts), buffer_slice(&later.texts))))
 		status = error_set(err, STATUS_CONFLICT,
 		    "an import is still writing to this store; end it with "
 		    "kvctl import URL --switch, or check --endpoint");

@@ -207,6 +207,7 @@ open_targets(struct live_import *live)
 	if (!import_is_check(live->kvctl))
 		set->pattern =
 		    (struct node_link){.consistency = CONSISTENCY_QUORUM,
+			.name = IMPORT_CLIENT_NAME,
 			.is_patient = true,
 			.may_retry = live_import_may_wait,
 			.context = live};

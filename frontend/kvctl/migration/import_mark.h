@@ -19,6 +19,8 @@ struct frame_reply;
 #define IMPORT_MARK_PREFIX "kvctl:import:"
 /* The prefix of the records of edited documents (edited_documents.h). */
 #define IMPORT_EDITS_PREFIX "kvctl:import-edits:"
+/* The name in CLIENT LIST of a connection that keeps a mark up to date. */
+#define IMPORT_CLIENT_NAME "kvctl-import"
 #define IMPORT_MARK_KEY_BYTES 450
 #define IMPORT_MARK_BYTES_MAX 330
 #define IMPORT_MARK_COMMAND_BYTES 91

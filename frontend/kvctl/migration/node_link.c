@@ -119,6 +119,13 @@ connect_client(struct node_link *link, struct error *err)
 	    (link->shard != 0 && link->is_patient &&
 		allow_cross_slot(NULL, link->client, err) != STATUS_OK))
 		return err->code;
+	if (link->name != NULL) {
+		redis_client_send_line(
+		    link->client, "CLIENT SETNAME %s", link->name);
+		if (redis_client_receive(link->client, &reply, err) !=
+		    STATUS_OK)
+			return err->code;
+	}
 	if (link->consistency == CONSISTENCY_DEFAULT)
 		return STATUS_OK;
 	redis_client_send_line(link->client, "CLIENT CONSISTENCY %s",

@@ -21,6 +21,7 @@ struct node_link {
 	struct failover nodes; /* owned */
 	unsigned shard; /* its number, if it is one of several */
 	enum consistency consistency; /* of reads in the Redis protocol */
+	const char *name; /* for CLIENT LIST, if the user may set one */
 	/* Retries for an hour, unless a node of the wrong store answers. */
 	bool is_patient;
 	/* Prints a line, such as the one that begins an outage. */
