@@ -53,6 +53,12 @@ find_worker(const json_t *facts, const char *role)
 	return NULL;
 }
 
+bool
+node_facts_has_worker(const json_t *facts, const char *role)
+{
+	return find_worker(facts, role) != NULL;
+}
+
 static void
 add_backups(json_t *facts)
 {

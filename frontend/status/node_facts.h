@@ -28,6 +28,9 @@
 /* For the reply of storaged, and for that of the cluster's leader. */
 #define NODE_FACTS_TIMEOUT_MS failure_timeout(SILENCE_OF_WORKER, 2000)
 
+/* Needs `server`. */
+bool node_facts_has_worker(const json_t *facts, const char *role);
+
 /* Adds `backup_targets`, `archive` and `index_problem`. Needs `server`. */
 void node_facts_add_files(json_t *facts);
 

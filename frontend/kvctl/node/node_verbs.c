@@ -20,6 +20,7 @@
 #include "frontend/kvctl/node/facts_source.h"
 #include "frontend/kvctl/node/limit_verbs.h"
 #include "frontend/kvctl/node/refused_files.h"
+#include "frontend/kvctl/shard/local_shard.h"
 #include "frontend/status/node_facts.h"
 
 /* Former workers may take their time to end, and new ones to start. */
@@ -318,6 +319,10 @@ kvctl_status(const struct kvctl *kvctl)
 	if (is_local)
 		facts_source_complete(kvctl, facts);
 	status = extend_status(facts);
+	/* It stays ready, because scripts wait for that to repair it. */
+	if (node_facts_has_worker(facts, "sharder"))
+		local_shard_add_refusal(
+		    kvctl, json_object_get(status, "warnings"));
 	if (!field_is(status, "state", "ready"))
 		code = EXIT_REFUSED;
 	if (kvctl->is_json)

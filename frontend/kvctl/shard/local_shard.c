@@ -3,11 +3,32 @@
 #include "common/shard/shard_fence.h"
 #include "common/shard/shard_instance.h"
 #include "frontend/client/client.h"
+#include "frontend/client/failover.h"
 #include "frontend/client/shard_call.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/connect/control.h"
+#include "frontend/kvctl/connect/node_client.h"
+#include "frontend/kvctl/connect/remote_facts.h"
 #include "frontend/protocol/frame_format.h"
+#include "frontend/protocol/frame_reply.h"
 #include "frontend/protocol/frame_request.h"
+#include "frontend/status/node_facts.h"
+
+static bool
+read_report(const struct client_options *options, struct shard_report *out)
+{
+	struct client *client;
+	struct error ignored;
+	enum status status;
+
+	if (client_open(options, &client, &ignored) != STATUS_OK)
+		return false;
+	status = shard_call(client,
+	    FRAME_WITH_MAP | frame_consistency_flag(CONSISTENCY_LOCAL), out,
+	    &ignored);
+	client_close(client);
+	return status == STATUS_OK;
+}
 
 bool
 local_shard_read_report(
@@ -17,20 +38,10 @@ local_shard_read_report(
 	const struct client_options options = {.endpoint = path,
 	    .connect_timeout_ms = timeout_ms,
 	    .timeout_ms = timeout_ms};
-	struct client *client;
-	struct error ignored;
-	enum status status;
 
 	*out = (struct shard_report){0};
-	if (!control_find_operator_socket(kvctl, path))
-		return false;
-	if (client_open(&options, &client, &ignored) != STATUS_OK)
-		return false;
-	status = shard_call(client,
-	    FRAME_WITH_MAP | frame_consistency_flag(CONSISTENCY_LOCAL), out,
-	    &ignored);
-	client_close(client);
-	return status == STATUS_OK;
+	return control_find_operator_socket(kvctl, path) &&
+	    read_report(&options, out);
 }
 
 static void
@@ -44,34 +55,63 @@ examine_map(const struct shard_map *map, json_t *faults)
 				map->shards[i].problem_text));
 }
 
+/* Returns true, and appends the cause, if the shard refuses all keys. */
+static bool
+explain_refusal(const struct shard_report *report, json_t *faults)
+{
+	const struct slot_table *table = report->info.table;
+	struct error cause;
+
+	if (table == NULL && report->is_enabled)
+		error_set(&cause, STATUS_CONFLICT,
+		    "shards.enabled is set, but the store is not a shard, and "
+		    "serves no keys: run kvctl shard init, or see kvctl shard "
+		    "rejoin --help");
+	else if (shard_fence_of(table) != FENCE_NONE)
+		shard_fence_explain(table, STATUS_CONFLICT, &cause);
+	else if (table != NULL && (!table->is_whole || report->is_enabled) &&
+	    report->instance_id != 0 &&
+	    !shard_instance_has_joined(table, report->instance_id))
+		error_set(&cause, STATUS_CONFLICT,
+		    "shard %u was restored or recovered, and waits for kvctl "
+		    "shard rejoin",
+		    table->shard);
+	else
+		return false;
+	json_array_append_new(faults, json_string(cause.text));
+	return true;
+}
+
+void
+local_shard_add_refusal(const struct kvctl *kvctl, json_t *warnings)
+{
+	const struct frame_request ping = {.opcode = FRAME_OPCODE_PING};
+	struct shard_report report = {0};
+	struct frame_reply pong;
+	struct error ignored;
+
+	if (!remote_facts_are_wanted(kvctl))
+		(void)local_shard_read_report(
+		    kvctl, NODE_FACTS_TIMEOUT_MS, &report);
+	/* The ping selects an endpoint that answers. */
+	else if (failover_call(node_client_nodes(kvctl), &ping, &pong,
+		     &ignored) == STATUS_OK)
+		(void)read_report(&node_client_nodes(kvctl)->options, &report);
+	(void)explain_refusal(&report, warnings);
+	shard_report_deinit(&report);
+}
+
 void
 local_shard_examine(const struct kvctl *kvctl, json_t *faults, json_t *notes)
 {
 	const struct slot_table *table;
 	struct shard_report report;
-	struct error cause;
 	bool has_others;
 
 	(void)local_shard_read_report(kvctl, LOCAL_SHARD_TIMEOUT_MS, &report);
 	table = report.info.table;
-	if (shard_fence_of(table) != FENCE_NONE)
-		shard_fence_explain(table, STATUS_CONFLICT, &cause);
 	has_others = table != NULL && !table->is_whole;
-	if (table == NULL && report.is_enabled)
-		json_array_append_new(faults,
-		    json_string("shards.enabled is set, but the store is not a "
-				"shard, and serves no keys: run kvctl shard "
-				"init, or see kvctl shard rejoin --help"));
-	else if (shard_fence_of(table) != FENCE_NONE)
-		json_array_append_new(faults, json_string(cause.text));
-	else if (table != NULL && (has_others || report.is_enabled) &&
-	    report.instance_id != 0 &&
-	    !shard_instance_has_joined(table, report.instance_id))
-		json_array_append_new(faults,
-		    json_sprintf("shard %u was restored or recovered, and "
-				 "waits for kvctl shard rejoin",
-			table->shard));
-	else if (report.is_enabled)
+	if (!explain_refusal(&report, faults) && report.is_enabled)
 		examine_map(&report.map, faults);
 	if (has_others && !report.is_enabled)
 		json_array_append_new(faults,
