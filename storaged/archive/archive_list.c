@@ -277,22 +277,23 @@ on_entry(void *context, uint64_t first_sequence, uint64_t count,
 }
 
 /* Two copies of a member's volume reuse both indexes and terms. */
-static bool
-is_other_log(const struct archive_list *list,
+static enum match
+compare_log(const struct archive_list *list,
     const struct archive_timeline *timeline,
     const struct archive_backup *backup)
 {
 	struct log_probe probe = {
 	    .decode_entry = list->decode_entry, .backup = backup};
-	bool is_at_end;
 
-	if (list->decode_entry == NULL ||
-	    !archive_backup_is_due(backup, timeline->complete_ms))
-		return false;
-	is_at_end = read_after(
-	    timeline, find_segment(timeline, probe), on_entry, &probe);
-	return probe.differs ||
-	    (is_at_end && probe.index < backup->applied_index);
+	if (list->decode_entry == NULL)
+		return MATCH_CERTAIN;
+	if (read_after(
+		timeline, find_segment(timeline, probe), on_entry, &probe) &&
+	    probe.index < backup->applied_index)
+		return archive_backup_is_due(backup, timeline->complete_ms)
+		    ? MATCH_NONE
+		    : MATCH_POSSIBLE;
+	return probe.differs ? MATCH_NONE : MATCH_CERTAIN;
 }
 
 static enum match
@@ -303,8 +304,7 @@ match_log(const struct archive_list *list,
 	struct probe probe = {.backup = backup};
 
 	if (archive_list_is_of(list, timeline, backup->store_id))
-		return is_other_log(list, timeline, backup) ? MATCH_NONE
-							    : MATCH_CERTAIN;
+		return compare_log(list, timeline, backup);
 	if (timeline->has_writer)
 		return MATCH_NONE;
 	(void)read_after(

@@ -82,15 +82,17 @@ compare_start(const struct timeline_scan *scan,
 {
 	const struct archive_piece *start = find_start(scan);
 	const struct archive_piece *head = &scan->timeline->head;
-	/* The first layout records neither positions nor rewinds of a log. */
-	bool is_due = head->kind != PIECE_SEGMENT &&
-	    archive_backup_is_due(backup, head->archived_s * 1000);
 	struct piece_content content = {0};
 	enum status status;
 
-	/* A copy of the volume may have written more than its original. */
+	/*
+	 * A copy of the volume may have written more than its original. The
+	 * first layout records neither the positions nor the rewinds of a log.
+	 */
 	*out = MATCH_NONE;
-	if (is_due && head->last_position < scan->position)
+	if (head->kind != PIECE_SEGMENT &&
+	    head->last_position < scan->position &&
+	    archive_backup_is_due(backup, head->archived_s * 1000))
 		return STATUS_OK;
 	*out = MATCH_POSSIBLE;
 	if (start == NULL || start->first_position > scan->position) {
@@ -102,7 +104,7 @@ compare_start(const struct timeline_scan *scan,
 	}
 	status = bucket_timeline_get(scan->timeline, start, &content, err);
 	*out = compare_records(content.segment, start->is_log,
-	    is_due && start->kind != PIECE_SEGMENT &&
+	    start->kind != PIECE_SEGMENT &&
 		head->rewound_position < scan->position,
 	    scan->position, backup->clock_ms);
 	buffer_deinit(&content.bytes);
