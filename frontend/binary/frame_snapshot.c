@@ -36,6 +36,7 @@ struct export_source {
 	uint64_t id;
 	unsigned database;
 	unsigned database_end;
+	unsigned reported_end; /* omits empty databases above the limit */
 	struct buffer start;
 	struct buffer end;
 	struct buffer next; /* the first key of `database` that was not sent */
@@ -61,7 +62,15 @@ struct step {
 static void
 add_item(struct step *step, struct frame_export_item *item)
 {
-	item->database = (uint8_t)step->export->database;
+	struct export_source *export = step->export;
+
+	if (item->kind == FRAME_EXPORT_END) {
+		item->database = (uint8_t) export->reported_end;
+	} else {
+		item->database = (uint8_t) export->database;
+		if (export->reported_end <= export->database)
+			export->reported_end = export->database + 1;
+	}
 	frame_export_append(step->reply.out, item);
 	step->reply.count++;
 }
@@ -338,6 +347,22 @@ record_rights(struct export_source *export, struct identity *identity)
 	}
 }
 
+static void
+choose_databases(struct export_source *export, struct session *session,
+    const struct frame_request *asked)
+{
+	bool takes_all = (asked->flags & FRAME_ALL_DATABASES) != 0;
+
+	export->database = asked->database;
+	export->reported_end =
+	    takes_all ? session->front->limits.databases : asked->database + 1u;
+	/* A database above `limits.databases` may still have keys. */
+	export->database_end =
+	    takes_all && !identity_is_limited(&session->identity)
+	    ? DATABASE_MAX + 1
+	    : export->reported_end;
+}
+
 enum answer
 frame_snapshot_send(struct session *session, const struct frame_request *asked,
     const struct request *request)
@@ -354,10 +379,7 @@ frame_snapshot_send(struct session *session, const struct frame_request *asked,
 	export->source.stream.memory_bytes = sizeof(*export) + SNAPSHOT_BYTES +
 	    2 * asked->start.size + asked->end.size + asked->value.size;
 	export->id = asked->id;
-	export->database = asked->database;
-	export->database_end = (asked->flags & FRAME_ALL_DATABASES) != 0
-	    ? session->front->limits.databases
-	    : asked->database + 1u;
+	choose_databases(export, session, asked);
 	export->page_entries = PAGE_ENTRIES_MIN;
 	buffer_append_slice(&export->start, asked->start);
 	buffer_append_slice(&export->end, asked->end);
