@@ -1,6 +1,7 @@
 # What the programs in Ruby share: the jobs that are put in, and the files that
 # tell what became of them (README.md).
-require "digest"
+# Loading MD5 at its first use is not thread-safe, and would fail a job.
+require "digest/md5"
 
 module Jobs
   FOLDER = ENV.fetch("QUEUE_FOLDER")
