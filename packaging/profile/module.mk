@@ -3,7 +3,7 @@
 # A profile fits one target and one version of gcc.
 COMPILER = $(shell $(CC) -dumpmachine)-gcc-$(shell \
     $(CC) -dumpfullversion 2>/dev/null)
-TRAINED := storaged frontend script
+TRAINED := storaged frontend script indexer
 TRAINED_PROGRAMS := $(addprefix build/training/bin/,$(TRAINED))
 
 ifneq ($(filter training optimized,$(MODE)),)

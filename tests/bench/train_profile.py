@@ -1,6 +1,7 @@
 #!/usr/bin/python3
-"""Runs every row of bench_peers.py on instrumented programs, and stores their
-counts as the compiler's profile in packaging/profile. Run by `make profile`.
+"""Runs every row of bench_peers.py, and train_documents.py, on instrumented
+programs. Stores their counts as the compiler's profile in packaging/profile.
+Run by `make profile`.
 
     train_profile.py BUILD COMPILER INSTRUMENTED_PROGRAM...
 
@@ -19,9 +20,10 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
-from bench_peers import Benchmark, new_directory
+from bench_peers import OURS, Benchmark, new_directory
 from peers.rows import MILLION, ROWS
 from support.nodes.node import SETTINGS
+from train_documents import train_documents
 
 # Collections of a quarter million are large enough for all prefetching, and for
 # flushes and compactions.
@@ -30,7 +32,8 @@ SCALE = 0.25
 HOT_COUNT = 20000
 # Each shows that the workers of one program have written their counts.
 REQUIRED = ("storaged/apply/", "frontend/redis/commands/",
-            "frontend/core/session/", "frontend/workers/script/")
+            "frontend/core/session/", "frontend/workers/script/",
+            "frontend/search/match/")
 
 
 def run_rows(build: str, trained: str) -> None:
@@ -41,6 +44,9 @@ def run_rows(build: str, trained: str) -> None:
         print("  TRAIN", row.name, flush=True)
         benchmark.measure_row(row._replace(
             count=row.count // 3, size=min(row.size, MILLION)))
+    print("  TRAIN documents", flush=True)
+    with benchmark.new_server(OURS) as server, server.start():
+        train_documents(server.port)
 
 
 def is_hot(counts: Path) -> bool:
