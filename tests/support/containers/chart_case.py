@@ -94,7 +94,8 @@ class PodCase(unittest.TestCase):
 
     def execute(self, name, *command, in_sidecar=False):
         pods = self.kubelet.pods
-        self.wait_for(lambda: name in pods and pods[name].startup.has_passed)
+        self.wait_for(lambda: name in pods and pods[name].startup.has_passed and
+                      self.kubelet.has_current_names)
         done = self.kubelet.execute(name, *command, in_sidecar=in_sidecar)
         self.assertEqual(done.returncode, 0, done)
         return done.stdout

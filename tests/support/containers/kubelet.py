@@ -246,6 +246,8 @@ class Kubelet:
         self.pods = {}  # by name
         self.stopped = []
         self.endpoints = {}  # {(Service, port name): [(address, port)]}
+        # Kubernetes adds a pod to its Services some time after it is ready.
+        self.has_current_names = True
         # A real kubelet updates mounted files with a delay of a minute or two.
         self.updates_files = True
         self.files_due_s = 0
@@ -300,11 +302,13 @@ class Kubelet:
     def update_names(self):
         """Publishes the addresses that Kubernetes has chosen for Services."""
         endpoints = {}
+        unready = set()
         lines = ["127.0.0.1 localhost\n"]
         for part in self.api.get(SLICES)["items"]:
             service = part["metadata"]["labels"]["kubernetes.io/service-name"]
             for endpoint in part["endpoints"] or []:
                 if not endpoint["conditions"]["ready"]:
+                    unready.update(endpoint["addresses"])
                     continue
                 address, = endpoint["addresses"]
                 for port in part["ports"]:
@@ -315,6 +319,9 @@ class Kubelet:
                     filter(None, (endpoint.get("hostname"), service)))
                 lines.append(f"{address} {name} {name}.default.svc\n")
         self.endpoints = endpoints
+        self.has_current_names = not any(
+            pod.reported and pod.stop_deadline_s is None and
+            pod.address in unready for pod in self.pods.values())
         # In place, because the containers have mounted this very file.
         with open(self.hosts, "r+") as file:
             file.writelines(sorted(lines))
