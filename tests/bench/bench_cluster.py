@@ -138,10 +138,7 @@ class Row:
         return statistics.median(each[place] for each in self.sides[side])
 
     def ratio(self, side):
-        """Each round's pair met the same weather."""
-        return statistics.median(
-            ours[0] / theirs[0]
-            for ours, theirs in zip(self.sides["cluster"], self.sides[side]))
+        return self.median("cluster", 0) / self.median(side, 0)
 
     def report(self):
         for side, goal in GOALS.items():
@@ -209,7 +206,7 @@ def first_write_after_kill(cluster):
 
 def report_paced(row, paced):
     rate, ours, theirs = map(statistics.median, zip(*paced))
-    ratio = statistics.median(each[1] / each[2] for each in paced)
+    ratio = ours / theirs
     print("%s, at etcd's highest rate, %.0f/s: p99 %.1f ms, etcd's %.1f ms, "
           "ratio %.2f, at most 1: %s" % (
               row.name, rate, ours, theirs, ratio, verdict(ratio <= 1)))

@@ -218,13 +218,9 @@ def report(results):
           ("row", "kvstore [CPU us]", "peer [CPU us]", "ratio", "goal",
            "of CPU", "goal"))
     for row, ours, theirs in results:
-        # Each round's pair met the same weather.
-        pairs = list(zip(ours, theirs))
-        rate, cpu = (statistics.median(mine[i] / peer[i]
-                                       for mine, peer in pairs)
-                     for i in (0, 1))
         figures = [statistics.median(one[i] for one in side)
                    for side in (ours, theirs) for i in (0, 1)]
+        rate, cpu = figures[0] / figures[2], figures[1] / figures[3]
         print("%-22s %10.0f/s %5.2f %10.0f/s %5.2f %7.2f %6s %7.2f %6s" % (
             row.name, *figures, rate, row.goal or "-", cpu,
             row.cpu_goal or "-"))
