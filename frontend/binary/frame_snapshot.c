@@ -254,6 +254,9 @@ add_items(struct step *step, bool *is_end, bool *is_stuck, struct error *err)
 	for (; export->database < export->database_end; next_database(export)) {
 		if (!export->rights[export->database].is_forbidden)
 			return add_page(step, is_stuck, err);
+		/* A user of a few databases would be told of all 255. */
+		if (export->database >= export->reported_end)
+			continue;
 		add_item(step,
 		    &(struct frame_export_item){.kind = FRAME_EXPORT_FORBIDDEN,
 			.value = buffer_slice(&export->refusal)});
@@ -348,7 +351,7 @@ record_rights(struct export_source *export, struct identity *identity)
 }
 
 static void
-choose_databases(struct export_source *export, struct session *session,
+choose_databases(struct export_source *export, const struct session *session,
     const struct frame_request *asked)
 {
 	bool takes_all = (asked->flags & FRAME_ALL_DATABASES) != 0;
@@ -358,9 +361,7 @@ choose_databases(struct export_source *export, struct session *session,
 	    takes_all ? session->front->limits.databases : asked->database + 1u;
 	/* A database above `limits.databases` may still have keys. */
 	export->database_end =
-	    takes_all && !identity_is_limited(&session->identity)
-	    ? DATABASE_MAX + 1
-	    : export->reported_end;
+	    takes_all ? DATABASE_MAX + 1 : export->reported_end;
 }
 
 enum answer
