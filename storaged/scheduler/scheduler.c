@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "common/base/mem.h"
+#include "common/base/sync_point.h"
 #include "common/journal/journal.h"
 #include "common/log/log.h"
 #include "common/lsm/view/control.h"
@@ -319,7 +320,8 @@ step_jobs(struct scheduler *scheduler, struct error *err)
 	    journal_wants_spare(scheduler->journal) &&
 	    has_room_for_segment(scheduler))
 		task_start(&scheduler->segment.task, LANE_FLUSH);
-	if (!can_change || scheduler->keeps_tables)
+	if (!can_change || scheduler->keeps_tables ||
+	    sync_point_skips("compaction"))
 		return STATUS_OK;
 	scheduler->pick.quiet =
 	    scheduler->group.now_ms >= scheduler->flushed_ms + QUIET_MS;
