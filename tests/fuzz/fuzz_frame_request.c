@@ -3,6 +3,7 @@
  * arrive, the same frames come out; a request that decodes encodes to the same
  * bytes, and its list has as many items as it says.
  */
+#include "common/command/key_space.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_request.h"
 #include "tests/fuzz/fuzz.h"
@@ -52,7 +53,9 @@ decode(const struct frame *frame, struct slice whole)
 		return;
 	CHECK(request.id == frame->id);
 	CHECK(request.key.size <= limits.key_bytes_max);
-	CHECK(request.value.size <= limits.value_bytes_max);
+	/* Slot tables and forwarded messages are not values of keys. */
+	CHECK(request.database == SYSTEM_DATABASE ||
+	    request.value.size <= limits.value_bytes_max);
 	check_list(&request);
 	frame_request_encode(&again, &request);
 	CHECK(slice_equal(whole, buffer_slice(&again)));
