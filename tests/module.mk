@@ -179,7 +179,8 @@ SELECTED_SLOW = $(filter-out $(call list_tests,quick),$(SELECTED))
 test: #! run the quick tests (MODE=asan or tsan; TESTS=paths)
 	@./tests/support/deps.sh $(if $(SELECTED_SLOW),all,test)
 	@$(MAKE) $(QUIET) -j$$(nproc) node-programs $(TEST_HELPERS) \
-	    $(filter $(BUILD)/%,$(SELECTED))
+	    $(filter $(BUILD)/%,$(SELECTED)) \
+	    $(if $(filter %/test_corpus,$(SELECTED)),fuzz-targets)
 	@./tests/run.sh $(BUILD) $(or $(TESTS),quick)
 
 .PHONY: gate suite-times suite-programs test-programs
