@@ -254,7 +254,7 @@ add_items(struct step *step, bool *is_end, bool *is_stuck, struct error *err)
 	for (; export->database < export->database_end; next_database(export)) {
 		if (!export->rights[export->database].is_forbidden)
 			return add_page(step, is_stuck, err);
-		/* A user of a few databases would be told of all 255. */
+		/* Report only the forbidden databases below the limit. */
 		if (export->database >= export->reported_end)
 			continue;
 		add_item(step,
