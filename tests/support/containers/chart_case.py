@@ -85,7 +85,11 @@ class PodCase(unittest.TestCase):
         deadline = time.monotonic() + 15 * PATIENCE
         while not condition():
             if time.monotonic() > deadline:
-                self.fail("timed out: %s\n" % subject + "\n".join(
+                # A pod that was never scheduled has no log.
+                objects = subprocess.check_output(
+                    ["kubectl", "get", "statefulsets,pods,pvc,pv,events"],
+                    env=self.api.environment, text=True)
+                self.fail("timed out: %s\n%s" % (subject, objects) + "\n".join(
                     "%s:\n%s\n%s" % (name, pod.container.log()[-3000:],
                                      pod.readiness.request()[1])
                     for name, pod in self.kubelet.pods.items()))

@@ -56,7 +56,11 @@ class ControlPlane:
                   "--leader-elect=false", "--secure-port=0")
         self.start("kube-controller-manager", *common,
                    "--controllers=" + CONTROLLERS)
-        self.start("kube-scheduler", *common)
+        # Up to Kubernetes 1.34, the scheduler can retry a pod before its own
+        # cache shows the claim as bound. In this idle cluster no later event
+        # wakes the pod, and the default wait is five minutes.
+        self.start("kube-scheduler", *common,
+                   "--pod-max-in-unschedulable-pods-duration=1s")
         self.wait_until_found(CORE + "serviceaccounts/default")
 
     def path(self, name):
