@@ -32,6 +32,8 @@ utf16_to_utf8(struct slice text, struct buffer *out)
 	bool is_big = text.data[0] == 0xfe || text.data[0] == 0;
 	uint32_t high = 0; /* the first half of a pair */
 
+	/* Also for a mark alone: libyaml aborts on an empty text at NULL. */
+	(void)buffer_reserve(out, text.size / 2);
 	for (size_t i = 0; i + 1 < text.size; i += 2) {
 		uint32_t unit = (uint32_t)text.data[i + is_big] |
 		    (uint32_t)text.data[i + !is_big] << 8;

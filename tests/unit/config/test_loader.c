@@ -153,6 +153,25 @@ file_is_read_however_it_was_saved(void)
 	}
 }
 
+/* Notepad saves an empty file like this. */
+static void
+byte_order_mark_alone_is_an_empty_file(void)
+{
+	static const char *const marks[] = {
+	    "\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"};
+
+	for (size_t i = 0; i < SUITE_COUNT(marks); i++) {
+		struct config config;
+		struct error err;
+
+		ASSERT_OK(
+		    load_bytes(&config, slice_of_string(marks[i]), &err), &err);
+		CU_ASSERT_EQUAL(
+		    config_address(&config, CONFIG_TCP_ADDR).port, 9090);
+		config_deinit(&config);
+	}
+}
+
 static const struct {
 	const char *text;
 	const char *error;
@@ -364,6 +383,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(section_may_be_commented_out),
 	    SUITE_CASE(list_is_what_a_flag_has_with_commas),
 	    SUITE_CASE(file_is_read_however_it_was_saved),
+	    SUITE_CASE(byte_order_mark_alone_is_an_empty_file),
 	    SUITE_CASE(each_mistake_has_its_place_and_its_remedy),
 	    SUITE_CASE(file_that_cannot_be_read_is_named),
 	    SUITE_CASE(oversized_file_is_refused),
