@@ -249,24 +249,33 @@ name_columns(
 	return IMPORT_BROKEN;
 }
 
-/* Takes the header, or a line above it. */
+/*
+ * Takes the header, or a line above it. If several delimiters give a header,
+ * the shortest counts, because a pipe may not have delivered the longer ones.
+ */
 static enum import_found
 take_header(struct import_csv *csv, struct import_text *text, struct error *err)
 {
-	static const char delimiters[] = DELIMITERS;
 	struct slice rest = text->rest;
 	enum row row = ROW_TAKEN;
+	size_t most_left = 0;
 	bool is_cut = false;
 
-	for (size_t i = 0; i < sizeof(delimiters) - 1; i++) {
+	for (const char *at = DELIMITERS; *at != '\0'; at++) {
 		rest = text->rest;
-		row = take_row(csv, &rest, delimiters[i], err);
+		row = take_row(csv, &rest, *at, err);
 		is_cut |= row == ROW_CUT;
-		if (row == ROW_TAKEN && is_header(csv)) {
-			text->rest = rest;
-			csv->delimiter = delimiters[i];
-			return set_columns(csv, err);
+		if (row == ROW_TAKEN && is_header(csv) &&
+		    (csv->delimiter == 0 || rest.size > most_left)) {
+			csv->delimiter = *at;
+			most_left = rest.size;
 		}
+	}
+	if (csv->delimiter != 0) {
+		/* Later attempts have overwritten the fields and columns. */
+		(void)take_row(csv, &text->rest, csv->delimiter, err);
+		(void)is_header(csv);
+		return set_columns(csv, err);
 	}
 	if (is_cut && !text->is_whole)
 		return IMPORT_MORE;
