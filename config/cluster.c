@@ -8,6 +8,7 @@
 #include "common/base/check.h"
 #include "config/config.h"
 #include "config/peers.h"
+#include "config/place.h"
 
 /* A follower has to miss several heartbeats before it stands for election. */
 #define HEARTBEATS_MIN 4
@@ -38,7 +39,7 @@ blame(const struct config *config, enum config_key key, struct error *err)
 	char name[CONFIG_NAME_BYTES_MAX];
 
 	config_name(config, key, name);
-	return error_wrap(err, "%s", name);
+	return place_prepend(err, name);
 }
 
 /* What only a cluster has must not be set, and then ignored. */

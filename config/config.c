@@ -11,6 +11,7 @@
 #include "common/base/nearest.h"
 #include "common/base/text.h"
 #include "common/base/word.h"
+#include "config/place.h"
 #include "config/spelling.h"
 
 #define COMMENT_COLUMN 34
@@ -189,11 +190,14 @@ config_set(struct config *config, enum config_key key, const char *text,
 	uint64_t number;
 
 	if (parse_text(schema, own, &number, err) != STATUS_OK) {
+		char name[CONFIG_NAME_BYTES_MAX];
+
 		mem_free(own);
 		/* A flag and a variable say themselves which setting it is. */
-		if (origin == CONFIG_FROM_FILE)
-			return error_wrap(err, "%s: %s", place, schema->path);
-		return error_wrap(err, "%s", place);
+		if (origin != CONFIG_FROM_FILE)
+			return place_prepend(err, place);
+		snprintf(name, sizeof(name), "%s: %s", place, schema->path);
+		return place_prepend(err, name);
 	}
 	/* The order of the calls need not be that of precedence. */
 	if (origin < value->origin) {

@@ -9,6 +9,9 @@
 #include "config/drop_ins.h"
 #include "config/source.h"
 
+/* A longer list of a section's keys does not fit in an error. */
+#define KEY_LIST_BYTES_MAX 110
+
 struct loader {
 	struct config *config; /* borrowed */
 	struct source source;
@@ -114,6 +117,7 @@ unknown_key(const struct loader *loader, const char *path,
     const yaml_mark_t *mark, struct error *err)
 {
 	const char *nearest = schema_nearest_path(path);
+	const char *advice = "-print-config lists all keys";
 	char section[SCHEMA_NAME_BYTES_MAX];
 	struct buffer list = {0};
 
@@ -126,13 +130,12 @@ unknown_key(const struct loader *loader, const char *path,
 		return source_refuse(&loader->source, mark, err,
 		    "unknown key \"%.60s\"; did you mean \"%s\"?", path,
 		    nearest);
-	if (loader->section[0] == '\0')
-		return source_refuse(&loader->source, mark, err,
-		    "unknown key \"%.60s\"; -print-config lists all keys",
-		    path);
-	list_section(loader->section, &list);
+	if (loader->section[0] != '\0')
+		list_section(loader->section, &list);
+	if (buffer_size(&list) > 0 && buffer_size(&list) <= KEY_LIST_BYTES_MAX)
+		advice = (char *)list.data;
 	source_refuse(&loader->source, mark, err, "unknown key \"%.60s\"; %s",
-	    path, (char *)list.data);
+	    path, advice);
 	buffer_deinit(&list);
 	return err->code;
 }

@@ -5,6 +5,7 @@
 
 #include "common/base/text.h"
 #include "config/config.h"
+#include "config/place.h"
 #include "config/value.h"
 
 #define WORD_BYTES 64
@@ -85,10 +86,12 @@ parse_list(
 		item = text_trim(item);
 		if (item.size > 0 &&
 		    parse_item(item, config_number(config, CONFIG_DATABASES),
-			limits, err) != STATUS_OK)
-			return error_wrap(err, "%s: \"%.*s\"", name,
+			limits, err) != STATUS_OK) {
+			error_wrap(err, "\"%.*s\"",
 			    (int)(item.size < 40 ? item.size : 40),
 			    (const char *)item.data);
+			return place_prepend(err, name);
+		}
 	}
 	return STATUS_OK;
 }

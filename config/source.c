@@ -9,6 +9,7 @@
 
 #include "common/base/text.h"
 #include "common/codec/utf16.h"
+#include "config/place.h"
 #include "config/value.h"
 
 /* Long paths are distinguished by their ends. */
@@ -29,8 +30,9 @@ source_refuse(const struct source *source, const yaml_mark_t *mark,
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
 	error_set(err, STATUS_INVALID, "%s", text);
-	return error_wrap(
-	    err, "%s:%zu:%zu", source->path, mark->line + 1, mark->column + 1);
+	snprintf(text, sizeof(text), "%s:%zu:%zu", source->path, mark->line + 1,
+	    mark->column + 1);
+	return place_prepend(err, text);
 }
 
 enum status

@@ -7,6 +7,7 @@
 #include "config/cluster.h"
 #include "config/config.h"
 #include "config/memory_plan.h"
+#include "config/place.h"
 #include "config/size_limits.h"
 
 /* True if both cannot be listened on at once. */
@@ -57,7 +58,7 @@ check_announce(const struct config *config, struct error *err)
 		&announce, err) == STATUS_OK)
 		return STATUS_OK;
 	config_name(config, CONFIG_TCP_SENTINEL_ANNOUNCE, name);
-	return error_wrap(err, "%s", name);
+	return place_prepend(err, name);
 }
 
 static enum status
@@ -190,7 +191,7 @@ check_shards(const struct config *config, struct error *err)
 	if (announce_parse_shard(config_text(config, CONFIG_SHARDS_ANNOUNCE),
 		&announce, err) != STATUS_OK) {
 		config_name(config, CONFIG_SHARDS_ANNOUNCE, name);
-		return error_wrap(err, "%s", name);
+		return place_prepend(err, name);
 	}
 	if (!config_is(config, CONFIG_SHARDS_PASSWORD, "none") &&
 	    !config_is(config, CONFIG_SHARDS_PASSWORD_FILE, "none"))

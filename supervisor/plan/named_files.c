@@ -16,6 +16,7 @@
 #include "common/tls/tls.h"
 #include "common/worker/file_report.h"
 #include "config/config.h"
+#include "config/place.h"
 #include "config/source.h"
 
 #define TOKEN_FILE_BYTES_MAX 4096
@@ -193,7 +194,7 @@ check_is_there(
 		return STATUS_OK;
 	config_name(config, key, name);
 	source_fail_read(path, errnum, err);
-	return error_wrap(err, "%s", name);
+	return place_prepend(err, name);
 }
 
 /* Of a certificate, its key and an authority, in this order. */

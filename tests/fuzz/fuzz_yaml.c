@@ -50,7 +50,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			print_and_load(&config);
 	} else {
 		/* An error says where, or it helps nobody. */
-		CHECK(memchr(err.text, ':', sizeof(err.text)) != NULL);
+		CHECK(strstr(err.text, "kv.yaml:") != NULL);
 	}
 	config_deinit(&config);
 	return 0;

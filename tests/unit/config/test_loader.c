@@ -181,6 +181,9 @@ static const struct {
     {"http:\n  colour: red\n",
 	"k.yaml:2:3: unknown key \"http.colour\"; http has addr, workers, "
 	"idle_timeout, allowed_hosts"},
+    {"limits:\n  colour: red\n",
+	"k.yaml:2:3: unknown key \"limits.colour\"; -print-config lists all "
+	"keys"},
     {"tcp:\n  max_mem_size: 1MB\n",
 	"k.yaml:2:3: unknown key \"tcp.max_mem_size\"; did you mean "
 	"\"memory.max_mem_size\"?"},
@@ -292,6 +295,32 @@ each_mistake_has_its_place_and_its_remedy(void)
 }
 
 static void
+long_message_keeps_its_file_and_line(void)
+{
+	static const char *const formats[] = {"storage:\n  %s: 1\n",
+	    "limits:\n  %s: 1\n", "limits:\n  maxmemory_policy: %s\n"};
+	char path[200];
+	char word[61] = "";
+
+	memset(word, 'q', sizeof(word) - 1);
+	snprintf(path, sizeof(path), "%s%s-k.yaml", word, word);
+	for (size_t i = 0; i < SUITE_COUNT(formats); i++) {
+		FILE *file = fopen(path, "w");
+		struct config config;
+		struct error err;
+
+		fprintf(file, formats[i], word);
+		fclose(file);
+		config_init(&config);
+		CU_ASSERT_EQUAL(
+		    config_load_files(&config, path, &err), STATUS_INVALID);
+		CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "q-k.yaml:2:"));
+		CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "qqq\""));
+		config_deinit(&config);
+	}
+}
+
+static void
 file_that_cannot_be_read_is_named(void)
 {
 	struct config config;
@@ -385,6 +414,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(file_is_read_however_it_was_saved),
 	    SUITE_CASE(byte_order_mark_alone_is_an_empty_file),
 	    SUITE_CASE(each_mistake_has_its_place_and_its_remedy),
+	    SUITE_CASE(long_message_keeps_its_file_and_line),
 	    SUITE_CASE(file_that_cannot_be_read_is_named),
 	    SUITE_CASE(oversized_file_is_refused),
 	    SUITE_CASE(damaged_files_never_break_the_loader),
