@@ -7,10 +7,10 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define KVSTORE_VERSION "0.7.0"
+#define KVSTORE_VERSION "0.8.0"
 
 /* The oldest release that this one shares a cluster with, or rolls back to. */
-#define VERSION_PREVIOUS "0.6.0"
+#define VERSION_PREVIOUS "0.7.0"
 
 /* A format that completes a sentence about a node, given its release. */
 #define VERSION_TOO_OLD_TEXT                                               \

@@ -14,7 +14,7 @@ format_floor_apply_version(uint32_t features)
 	if ((features & FEATURE_APPLY_V4) != 0)
 		return APPLY_VERSION_NEWEST;
 	if ((features & FEATURE_APPLY_V3) != 0)
-		return APPLY_VERSION_PREVIOUS;
+		return APPLY_VERSION_0_6;
 	return (features & FEATURE_APPLY_V2) != 0 ? APPLY_VERSION_FLOOR
 						  : APPLY_VERSION_FIRST;
 }
@@ -24,7 +24,7 @@ enable_rules(enum apply_version version)
 {
 	if (version == APPLY_VERSION_NEWEST)
 		return command_enable_apply_v4();
-	if (version == APPLY_VERSION_PREVIOUS)
+	if (version == APPLY_VERSION_0_6)
 		return command_enable_apply_v3();
 	CHECK(version == APPLY_VERSION_FLOOR);
 	return command_enable_apply_v2();

@@ -31,12 +31,12 @@ struct command;
 enum apply_version {
 	APPLY_VERSION_FIRST = 1,
 	APPLY_VERSION_FLOOR = 2,
-	APPLY_VERSION_PREVIOUS = 3, /* the newest of VERSION_PREVIOUS */
+	APPLY_VERSION_0_6 = 3,
 	APPLY_VERSION_NEWEST = 4
 };
 
 /* All that VERSION_PREVIOUS (common/base/version.h) can read. */
-#define FEATURES_PREVIOUS ((2u << FEATURE_BIT_SEARCH) - 1)
+#define FEATURES_PREVIOUS ((2u << FEATURE_BIT_SEARCH_V2) - 1)
 
 static inline bool
 format_floor_is_in(uint32_t features)

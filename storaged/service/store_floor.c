@@ -12,7 +12,7 @@ choose_version(const struct engine *engine)
 		return APPLY_VERSION_FLOOR;
 	/* A node that was upgraded before its first write can roll back too. */
 	return engine_is_from_this_release(engine) ? APPLY_VERSION_NEWEST
-						   : APPLY_VERSION_PREVIOUS;
+						   : APPLY_VERSION_0_6;
 }
 
 struct store_floor

@@ -281,7 +281,6 @@ kvctl_upgrade_format(const struct kvctl *kvctl)
 		return kvctl_say(EXIT_DONE,
 		    "note: the node runs %s, so it has only that release's "
 		    "format; upgrade the node, and run the command again",
-		    versions.newest == APPLY_VERSION_PREVIOUS ? VERSION_PREVIOUS
-							      : "0.5.0");
+		    versions.newest == APPLY_VERSION_0_6 ? "0.6.0" : "0.5.0");
 	return EXIT_DONE;
 }

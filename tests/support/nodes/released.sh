@@ -17,10 +17,11 @@ case $release in
 0.4.0) commit=b3ad4330 ;;
 0.5.0) commit=78025657 ;;
 0.6.0) commit=e4f8643d ;;
+0.7.0) commit=a5510cdad ;;
 *)
 	commit=$(git rev-parse --quiet --verify "$release^{commit}") || {
 		echo "released.sh: $release is neither a release from 0.1.0" \
-		    "to 0.6.0 nor a git revision" >&2
+		    "to 0.7.0 nor a git revision" >&2
 		exit 64
 	}
 	;;

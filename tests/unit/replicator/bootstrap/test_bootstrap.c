@@ -441,8 +441,8 @@ no_cluster_forms_with_a_release_that_is_too_old(void)
 	hear(&stage, 0, 22, "", &b);
 	tick(&stage);
 	CU_ASSERT_FALSE(stage.disk.is_formed);
-	CU_ASSERT_TRUE(trouble_has(&stage, 0, "install 0.6.0 on it first"));
-	snprintf(b.software, sizeof(b.software), "0.6.0");
+	CU_ASSERT_TRUE(trouble_has(&stage, 0, "install 0.7.0 on it first"));
+	snprintf(b.software, sizeof(b.software), "0.7.0");
 	hear(&stage, 0, 22, "", &b);
 	CU_ASSERT_TRUE(stage.disk.is_formed);
 	bootstrap_close(stage.bootstrap);

@@ -152,7 +152,7 @@ each_release_has_its_features(void)
 		uint32_t features;
 		bool is_too_old;
 	} releases[] = {{"0.1.0", 0, true}, {"0.4.0", 0, true},
-	    {"0.5.12", 0, true}, {"0.6.0", 16383, false},
+	    {"0.6.12", 0, true}, {"0.7.0", 65535, false},
 	    {KVSTORE_VERSION, FEATURES_KNOWN, false},
 	    {"0.10.0", FEATURES_KNOWN, false},
 	    {"99.0.0", FEATURES_KNOWN, false}};
