@@ -308,11 +308,13 @@ core_feed_others(struct core *core, struct error *err)
  * sent again: the others are no news.
  */
 static bool
-is_news(const struct follower *follower, uint64_t rejected, uint32_t stamp)
+is_news(const struct core *core, const struct follower *follower,
+    uint64_t rejected, uint32_t stamp)
 {
 	if (follower->sent.index == 0)
 		return true;
-	if (stamp != 0 && (int32_t)(stamp - (uint32_t)follower->begin_ms) < 0)
+	if (stamp != 0 &&
+	    core->now_ms < follower->begin_ms + core_stamp_age_ms(core, stamp))
 		return false;
 	return !follower->is_probe || rejected == follower->begin_index ||
 	    rejected == follower->sent.index;
@@ -332,7 +334,7 @@ core_take_result(struct core *core, struct message *message)
 	follower = follower_of(core, message->from);
 	if (result->rejected == 0) {
 		follower->is_probe &= follower->sent.index == 0;
-	} else if (is_news(follower, result->rejected, message->stamp)) {
+	} else if (is_news(core, follower, result->rejected, message->stamp)) {
 		follower->sent.index = 0;
 		follower->is_probe = true;
 	} else {

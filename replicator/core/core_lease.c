@@ -68,11 +68,16 @@ supporter_of(struct core *core, uint64_t id)
 	return &core->supporters[core->supporter_count++];
 }
 
+uint64_t
+core_stamp_age_ms(const struct core *core, uint32_t stamp)
+{
+	return (uint32_t)((uint32_t)core->now_ms - stamp);
+}
+
 void
 core_take_stamp(struct core *core, const struct message *message)
 {
-	/* How long ago, whatever the upper half of the time was then. */
-	uint64_t ago_ms = (uint32_t)((uint32_t)core->now_ms - message->stamp);
+	uint64_t ago_ms = core_stamp_age_ms(core, message->stamp);
 	uint64_t promise_ms = message->promise_ms;
 	struct supporter *supporter;
 	uint64_t until_ms;

@@ -160,6 +160,12 @@ void core_hear(struct core *core, const struct message *message);
 void core_put_stamp(const struct core *core, struct message *message);
 void core_take_stamp(struct core *core, const struct message *message);
 
+/*
+ * Returns how long ago this leader sent a stamp. A stamp is the lower half of
+ * the time, so it must not be compared with a time that may be weeks old.
+ */
+uint64_t core_stamp_age_ms(const struct core *core, uint32_t stamp);
+
 /* This server leads a new term. */
 void core_begin_lead(struct core *core);
 

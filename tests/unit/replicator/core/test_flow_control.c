@@ -142,6 +142,43 @@ what_was_lost_goes_once_more(void)
 }
 
 /*
+ * Returns how often an entry is sent if it is lost after `quiet_ms` without any
+ * loss. The refusal answers a frame that is `age_ms` old.
+ */
+static size_t
+count_sends_after(uint64_t quiet_ms, uint64_t age_ms)
+{
+	struct count counted;
+	struct message answer;
+	struct node node;
+
+	lead_counting(&node, &counted);
+	propose(&node, 1);
+	node.now_ms += quiet_ms;
+	answer = result(1, core_term(node.core), 0, node.last);
+	give(&node, 3, &answer);
+	counted.entries = 0;
+	propose(&node, 1);
+	answer = result(1, core_term(node.core), node.last, node.last - 1);
+	answer.stamp = (uint32_t)(node.now_ms - age_ms);
+	give(&node, 3, &answer);
+	node_deinit(&node);
+	return counted.entries;
+}
+
+/* A frame's stamp has 32 bits of milliseconds, which is 49.7 days. */
+static void
+a_loss_is_repaired_after_any_time_without_losses(void)
+{
+	const uint64_t day_ms = UINT64_C(86400000);
+
+	for (uint64_t days = 0; days < 120; days += 5)
+		CU_ASSERT_EQUAL(count_sends_after(days * day_ms + 10, 5), 2);
+	/* That frame is older than the last retransmission. */
+	CU_ASSERT_EQUAL(count_sends_after(10, 11), 1);
+}
+
+/*
  * Published messages fill the link, and nobody answers those. No time passes:
  * an entry must not need a heartbeat to go.
  */
@@ -253,6 +290,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_large_entry_goes_alone),
 	    SUITE_CASE(distance_costs_no_entry_twice),
 	    SUITE_CASE(what_was_lost_goes_once_more),
+	    SUITE_CASE(a_loss_is_repaired_after_any_time_without_losses),
 	    SUITE_CASE(entries_gather_only_while_an_answer_is_due),
 	    SUITE_CASE(commands_stay_out_of_libraft),
 	    SUITE_CASE(heartbeats_come_as_often_as_was_said_last),
