@@ -12,9 +12,7 @@ resp_pipeline_growth(const struct resp *resp)
 
 	if (resp->session->writes.count == 0)
 		return 0;
-	/* Batch numbers wrap around, so an old one may seem to be ahead. */
-	return write_client_next(client) - resp->enlarging_batch > INT32_MAX ||
-		write_client_has_answered(client, resp->enlarging_batch)
+	return write_client_has_answered(client, resp->enlarging_batch)
 	    ? write_client_waiting_bytes(client)
 	    : VALUE_BYTES_MAX;
 }

@@ -15,9 +15,14 @@ write_client_has_answered(const struct write_client *client, uint32_t batch)
 {
 	const struct write_batch *first = TAILQ_FIRST(&client->queue);
 
-	/* The rest of a split batch has no number. */
-	return first == NULL ||
-	    (first->place != 0 && (int32_t)(first->place - batch) > 0);
+	if (first == NULL)
+		return true;
+	/*
+	 * The rest of a split batch has no number. Numbers wrap around, so only
+	 * those from the first queued batch to the next one are unanswered.
+	 */
+	return first->place != 0 &&
+	    batch - first->place > client->last_place + 1 - first->place;
 }
 
 uint32_t
