@@ -53,8 +53,8 @@ struct interpreter {
 	/* In the registry: */
 	int functions; /* the compiled scripts by number, which is by name */
 	int runner; /* run() with all that it needs */
-	int first; /* of the functions that there are */
-	int next;
+	uint64_t generation; /* of the Lua state, from 1 */
+	int next; /* the number of the state's next function */
 	bool lacked_memory; /* even if the script caught the error */
 	size_t bytes_max;
 	char memory_error[96];
@@ -345,7 +345,8 @@ open_state(struct interpreter *interpreter)
 
 	CHECK(lua != NULL);
 	CHECK(lua_cpcall(lua, set_up, interpreter) == 0);
-	interpreter->first = interpreter->next;
+	interpreter->generation++;
+	interpreter->next = 1;
 	interpreter->collector_is_set = false;
 	interpreter->lua = lua;
 	/* The time limit may have expired while the state was replaced. */
@@ -371,7 +372,6 @@ interpreter_create(struct script_commands *commands)
 	struct interpreter *interpreter = mem_new(sizeof(*interpreter));
 
 	interpreter->library.commands = commands;
-	interpreter->next = 1;
 	interpreter_read_budget(interpreter);
 	open_state(interpreter);
 	return interpreter;
@@ -458,7 +458,7 @@ tidy_up(struct interpreter *interpreter)
 	if (!interpreter->collector_is_set &&
 	    interpreter->bytes <= GARBAGE_BYTES_MAX &&
 	    interpreter->pieces.size_bytes <= GARBAGE_BYTES_MAX &&
-	    interpreter->next - interpreter->first < FUNCTIONS_MAX)
+	    interpreter->next <= FUNCTIONS_MAX)
 		return;
 	close_state(interpreter);
 	open_state(interpreter);
@@ -478,10 +478,10 @@ interpreter_load(struct interpreter *interpreter, const char *name,
 	return STATUS_OK;
 }
 
-bool
-interpreter_has(const struct interpreter *interpreter, int function)
+uint64_t
+interpreter_generation(const struct interpreter *interpreter)
 {
-	return function >= interpreter->first;
+	return interpreter->generation;
 }
 
 /* Libraries. The table of functions has a table of numbers for each. */

@@ -44,7 +44,7 @@ struct interpreter_script {
 
 /*
  * Compiles the text, unless it is known by its name; INVALID says what is wrong
- * with it. *function is a number above 0 that nothing else gets.
+ * with it. *function is a number above 0, valid in the current generation.
  */
 enum status interpreter_load(struct interpreter *interpreter, const char *name,
     struct slice text, int *function, struct error *err) MUST_CHECK;
@@ -61,8 +61,11 @@ interpreter_load_library(struct interpreter *interpreter, const char *digest,
 int interpreter_find_function(
     struct interpreter *interpreter, const char *digest, const char *name);
 
-/* Whether it can still run: now and then room is made. */
-bool interpreter_has(const struct interpreter *interpreter, int function);
+/*
+ * Returns a number above 0. It changes when the interpreter frees memory by
+ * dropping all functions, whose numbers are then reused.
+ */
+uint64_t interpreter_generation(const struct interpreter *interpreter);
 
 /*
  * Runs a script that was loaded and appends its reply. False if it was ended:

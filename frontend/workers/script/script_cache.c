@@ -161,7 +161,7 @@ script_cache_find(struct script_cache *cache,
 	struct slice text;
 	struct error err;
 
-	if (interpreter_has(cache->interpreter, recent->function) &&
+	if (recent->generation == interpreter_generation(cache->interpreter) &&
 	    recent->by_digest == request->by_digest && !request->only_loads &&
 	    slice_equal(recent->text, request->text)) {
 		*script = *recent;
@@ -181,6 +181,7 @@ script_cache_find(struct script_cache *cache,
 		resp_write_bulk_string(out, script->name);
 		return false;
 	} else {
+		script->generation = interpreter_generation(cache->interpreter);
 		*recent = *script;
 		return true;
 	}

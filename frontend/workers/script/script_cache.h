@@ -31,6 +31,7 @@ struct cached_script {
 	bool is_new; /* the frontend has to store the text */
 	char name[SCRIPT_NAME_BYTES];
 	int function; /* of the interpreter */
+	uint64_t generation; /* of the interpreter, when it was loaded */
 };
 
 /* Copies `store`. The names of new scripts are appended to `new_names`. */

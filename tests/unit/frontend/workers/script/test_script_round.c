@@ -13,6 +13,7 @@
 #include "frontend/access/rights.h"
 #include "frontend/access/user.h"
 #include "frontend/core/call/tcp_call.h"
+#include "frontend/workers/script/interpreter.h"
 #include "tests/support/memory/memory_store.h"
 #include "tests/support/suite.h"
 
@@ -675,6 +676,49 @@ calls_without_room_are_counted(void)
 	tear_down(&fixture);
 }
 
+/* A client that puts its arguments into the text compiles with each EVAL. */
+#define DISTINCT_SCRIPTS 25000
+
+static void
+function_numbers_do_not_grow_with_the_scripts_compiled(void)
+{
+	struct interpreter *interpreter = interpreter_create(NULL);
+	int highest = 0;
+
+	for (int i = 0; i < DISTINCT_SCRIPTS; i++) {
+		char text[32];
+		struct error err;
+		int function;
+
+		snprintf(text, sizeof(text), "return %d", i);
+		ASSERT_OK(interpreter_load(interpreter, text,
+			      slice_of_string(text), &function, &err),
+		    &err);
+		highest = function > highest ? function : highest;
+	}
+	CU_ASSERT_TRUE(highest < DISTINCT_SCRIPTS / 2);
+	interpreter_close(interpreter);
+}
+
+static void
+a_cached_script_is_not_confused_with_a_later_one(void)
+{
+	struct fixture fixture;
+
+	set_up(&fixture);
+	for (int i = 0; i < DISTINCT_SCRIPTS; i++) {
+		char text[32];
+		struct slice reply;
+
+		snprintf(text, sizeof(text), "return %d", i);
+		add(&fixture, 1, "return 'same'");
+		add(&fixture, 1, text);
+		reply = run(&fixture);
+		expect(&reply, "$4\r\nsame\r\n");
+	}
+	tear_down(&fixture);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -693,6 +737,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(messages_are_told_of_those_that_had_room),
 	    SUITE_CASE(what_was_called_is_told_to_who_asks),
 	    SUITE_CASE(calls_without_room_are_counted),
+	    SUITE_CASE(function_numbers_do_not_grow_with_the_scripts_compiled),
+	    SUITE_CASE(a_cached_script_is_not_confused_with_a_later_one),
 	};
 
 	return suite_run("script_round", cases, SUITE_COUNT(cases), argc, argv);
