@@ -218,7 +218,7 @@ engine_is_new(const struct engine *engine)
 }
 
 bool
-engine_is_from_this_release(const struct engine *engine)
+engine_is_created_since_0_7(const struct engine *engine)
 {
 	return store_has(
 	    engine->config.options.data_directory, STORE_CREATED_0_7_NAME);

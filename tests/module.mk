@@ -205,7 +205,7 @@ suite-programs: node-programs unit-tests test-programs fuzz-targets \
 test-all: deps-all #! run the full suite, which a finished feature must pass
 	@$(MAKE) $(QUIET) -j$$(nproc) suite-programs
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS) || true
-	@for release in 0.1.0 0.5.0 0.6.0; do \
+	@for release in 0.1.0 0.5.0 0.6.0 0.7.0; do \
 	    ./tests/support/nodes/released.sh $$release >/dev/null || true; done
 	@./tests/run.sh $(BUILD) $(TESTS)
 

@@ -10,8 +10,8 @@
  * A store is raised by ordinary batches, so a crash leaves it either raised or
  * unchanged, and all replicas change their rules at the same log entry.
  *
- * The same batches can add later write rules, of which the newest rule out the
- * previous release. They do for a new store, and for `kvctl upgrade-format`.
+ * The same batches can add later write rules. They do for a new store, and for
+ * `kvctl upgrade-format`.
  */
 #ifndef COMMON_COMMAND_FORMAT_FLOOR_H
 #define COMMON_COMMAND_FORMAT_FLOOR_H

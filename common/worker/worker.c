@@ -611,13 +611,6 @@ on_settings(
 	    is_applied ? SLICE_EMPTY : slice_of_string(err.text));
 }
 
-static enum stop_successor
-decode_successor(struct slice payload)
-{
-	return payload.size > 0 ? (enum stop_successor)payload.data[0]
-				: SUCCESSOR_NONE;
-}
-
 static void
 on_control(void *context, unsigned ready)
 {
@@ -652,7 +645,7 @@ on_control(void *context, unsigned ready)
 		worker->announced_ms = loop_now_ms(worker->loop);
 		if (worker->job->on_stop_soon != NULL)
 			worker->job->on_stop_soon(
-			    worker->context, decode_successor(message.payload));
+			    worker->context, message.payload.size > 0);
 		break;
 	case CONTROL_COUNT:
 		/* After the other events of this turn, such as a handover. */

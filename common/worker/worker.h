@@ -23,7 +23,6 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "common/worker/stop_successor.h"
 
 struct connection_counts;
 struct handover_end;
@@ -48,7 +47,7 @@ struct worker_job {
 	 * The whole node is about to stop: call worker_delay_stop() several
 	 * times a second from now on. NULL: the worker never delays a stop.
 	 */
-	void (*on_stop_soon)(void *context, enum stop_successor successor);
+	void (*on_stop_soon)(void *context, bool has_successor);
 	/*
 	 * Follows READY if worker_awaits_handover(). Takes ownership of `end`,
 	 * which is closed if the predecessor passes nothing. May be NULL.

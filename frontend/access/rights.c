@@ -295,7 +295,7 @@ rights_restrict_module_write(const struct user *user, struct command *command)
 /*
  * Other clients never see user changes. Rules that denied SYNC and REPLCONF
  * before these were served must keep their meaning. A user that lacks only a
- * new command may trace under the previous release, so it may here too.
+ * new command may trace under release 0.6.0, so it may here too.
  */
 static bool
 is_needed_to_trace(const char *command)

@@ -112,7 +112,7 @@ stored_rules_decode(
 		if (has_preamble && !is_in_preamble && is_command_rule(rule))
 			continue;
 		append_rule(out, rule);
-		/* The previous release has rewritten it, and lost a denial. */
+		/* Release 0.6.0 has rewritten it, and lost a denial. */
 		if (!has_preamble && is_marker(rule))
 			deny_new_commands(is_new, out);
 	}

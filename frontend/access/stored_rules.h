@@ -1,7 +1,7 @@
 /*
- * stored_rules - stores a user's rules on commands so that the previous release
- * reads them. That release locks out a user whose record has a name that it
- * does not know. README.md describes the format.
+ * stored_rules - stores a user's rules on commands so that release 0.6.0 reads
+ * them. That release locks out a user whose record has a name that it does not
+ * know. README.md describes the format.
  *
  * `rules` are the rules on commands, with blanks between. Stored rules each end
  * in a zero byte.
@@ -16,13 +16,13 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 
-/* Returns true if the previous release lacks this command or "@category". */
+/* Returns true if release 0.6.0 lacks this command or "@category". */
 bool stored_rules_is_new(struct slice name);
 
 /* Appends the start of the stored rules, which is empty for most users. */
 void stored_rules_append_preamble(struct slice rules, struct buffer *out);
 
-/* Appends the rules on commands that the previous release evaluates. */
+/* Appends the rules on commands that release 0.6.0 evaluates. */
 void stored_rules_append_previous(struct slice rules, struct buffer *out);
 
 /*

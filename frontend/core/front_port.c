@@ -433,10 +433,9 @@ on_adopt(void *context, struct handover_end end)
 }
 
 static void
-on_stop_soon(void *context, enum stop_successor successor)
+on_stop_soon(void *context, bool has_successor)
 {
 	struct front *front = ((struct job *)context)->front;
-	bool has_successor = successor != SUCCESSOR_NONE;
 
 	/* A worker that is draining after a restart already has a successor. */
 	if (has_successor && !front->role->has_no_store &&
@@ -444,8 +443,6 @@ on_stop_soon(void *context, enum stop_successor successor)
 		front->passing = FRONT_EXPECTS_SUCCESSOR;
 	session_stop_begin(front, true);
 	front->stop.is_upgrade = has_successor;
-	front->stop.is_rollback =
-	    successor == SUCCESSOR_ROLLBACK && front->stage == FRONT_SERVES;
 	on_end_check(front);
 }
 

@@ -197,9 +197,9 @@ advance(struct cluster_floor *floor)
 }
 
 /*
- * A member of 0.5.0 may still lead a cluster at the floor, and this node would
- * then have no leader. It cannot apply later rules. A plain start is not
- * checked, or one outdated member could keep all others from restarting.
+ * A member that is too old may still lead a cluster without APPLY_V4, and this
+ * node would then have no leader. A plain start is not checked, or one outdated
+ * member could keep all others from restarting.
  */
 static bool
 must_check_releases(const struct cluster_floor *floor)
@@ -207,7 +207,7 @@ must_check_releases(const struct cluster_floor *floor)
 	uint32_t features = writes_features(floor->options.writes);
 
 	return !format_floor_is_in(features) ||
-	    (!floor->has_started && (features & FEATURES_LATER_RULES) == 0 &&
+	    (!floor->has_started && (features & FEATURE_APPLY_V4) == 0 &&
 		reload_trial_is_pending(floor->options.runtime_directory));
 }
 

@@ -39,7 +39,7 @@ struct cluster_floor_options {
 
 /*
  * Also concludes the worker's start. Below the floor, and in a reload of a
- * cluster without later rules, that waits for the other members' releases, and
+ * cluster without APPLY_V4, that waits for the other members' releases, and
  * fails with VERSION if one is too old. So a reload returns to the old release
  * instead of leaving a node that takes no writes.
  */

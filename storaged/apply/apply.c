@@ -24,7 +24,6 @@
 struct apply {
 	uint64_t clock_ms;
 	bool leaps_back; /* see apply_allow_leaps() */
-	bool was_strict; /* the last batch of writes */
 	struct store_format format;
 	struct ownership ownership;
 	struct writers *writers; /* owned */
@@ -122,7 +121,6 @@ apply_batch(struct apply *apply, const struct batch *batch,
 		out->reply = registration_reply(apply);
 		return STATUS_OK;
 	}
-	apply->was_strict = false;
 	if (apply_writes(apply, batch, first_sequence, store, now_ms, err) !=
 	    STATUS_OK) {
 		*out = (struct apply_result){.verdict = WRITERS_NEW};
@@ -130,7 +128,6 @@ apply_batch(struct apply *apply, const struct batch *batch,
 	}
 	advance(apply, now_ms);
 	out->reply = buffer_slice(&apply->reply_buffer);
-	out->was_strict = apply->was_strict;
 	writers_record(apply->writers, &batch->origin, now_ms, out->reply);
 	/* The writers have a copy, and one is enough of a large reply. */
 	if (UNLIKELY(out->reply.size > REPLY_KEEP_BYTES_MAX)) {
@@ -220,7 +217,6 @@ apply_writes(struct apply *apply, const struct batch *batch,
 	    .store = store,
 	    .spaces = &apply->format.spaces,
 	    .writes = apply->writes,
-	    .was_strict = &apply->was_strict,
 	};
 	struct store_format before = apply->format;
 	bool needs_format = (batch->features & ~before.features) != 0;

@@ -34,7 +34,6 @@ struct key_spaces;
 struct apply_result {
 	enum writers_verdict verdict; /* NEW: the batch took effect now */
 	struct slice reply; /* NEW and REPEATED; empty for a tick */
-	bool was_strict; /* releases up to 0.6.0 abort at this batch */
 };
 
 struct apply;

@@ -132,7 +132,6 @@ evaluate_reading(const struct evaluation *evaluation, struct buffer *reply,
 	/* An overlay has no memtable. The store checks its commit. */
 	if (status == STATUS_OK && store->hold == NULL &&
 	    UNLIKELY(!write_limits_admit(evaluation->writes, &need))) {
-		*evaluation->was_strict = true;
 		buffer_clear(reply, SIZE_MAX);
 		status = evaluate_batch(evaluation, true, reply, &need, err);
 	}

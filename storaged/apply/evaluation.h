@@ -40,8 +40,6 @@ struct evaluation {
 	bool *exceeds_memory;
 	/* If not NULL, gets what counts towards BATCH_EXPANSION_BYTES_MAX. */
 	size_t *expansion_bytes;
-	/* Set by a strict evaluation (write_limits.h). NULL in overlays. */
-	bool *was_strict;
 };
 
 /* Bytes of values written that the batch does not carry. */

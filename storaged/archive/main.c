@@ -466,12 +466,12 @@ on_start(void *context, struct worker *worker, struct error *err)
 
 /* An archiver that is already being restarted may end before storaged. */
 static void
-on_stop_soon(void *context, enum stop_successor successor)
+on_stop_soon(void *context, bool has_successor)
 {
 	struct archiver *archiver = context;
 
 	if (!archiver->is_stopping)
-		archiver->is_node_stopping = successor == SUCCESSOR_NONE;
+		archiver->is_node_stopping = !has_successor;
 	worker_delay_stop(archiver->worker, false);
 }
 

@@ -467,9 +467,6 @@ apply_next(struct commit *commit, const struct batch *batch,
 	    (commit_features(commit) & ~features &
 		(FEATURE_APPLY_V2 | FEATURE_SHARDS)) != FEATURE_APPLY_V2)
 		scheduler_request_flush(commit->scheduler, point->sequence);
-	/* After a rollback, 0.6.0 must not have to replay this batch. */
-	if (UNLIKELY(result->was_strict))
-		scheduler_request_flush(commit->scheduler, point->sequence);
 	if (batch->kind != BATCH_TICK)
 		scheduler_note_applied(commit->scheduler, batch->bytes.size);
 	metrics_add(METRIC_COMMANDS_APPLIED, 0, 0, batch->command_count);

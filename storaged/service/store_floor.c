@@ -10,8 +10,8 @@ choose_version(const struct engine *engine)
 {
 	if (!engine_is_new(engine))
 		return APPLY_VERSION_FLOOR;
-	/* A node that was upgraded before its first write can roll back too. */
-	return engine_is_from_this_release(engine) ? APPLY_VERSION_NEWEST
+	/* If a reload from 0.6.0 fails, that release must still open it. */
+	return engine_is_created_since_0_7(engine) ? APPLY_VERSION_NEWEST
 						   : APPLY_VERSION_0_6;
 }
 

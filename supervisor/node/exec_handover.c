@@ -35,7 +35,6 @@ handover_to_next_program(struct supervisor *supervisor, struct child *process)
 	char file[NAME_BYTES_MAX];
 
 	if (!reexec_passes_connections(supervisor->reexec) ||
-	    !reexec_has_room(supervisor->reexec) ||
 	    !handover_open_channel(process, &receiver))
 		return;
 	name_end(process, socket, file);

@@ -99,14 +99,6 @@ supervisor_kill_deadline_ms(const struct supervisor *supervisor)
 	    config_number(supervisor->config, CONFIG_STOP_TIMEOUT);
 }
 
-static enum stop_successor
-find_successor(const struct reexec *reexec)
-{
-	if (!reexec_passes_connections(reexec))
-		return SUCCESSOR_NONE;
-	return reexec->is_rollback ? SUCCESSOR_ROLLBACK : SUCCESSOR_UPGRADE;
-}
-
 void
 supervisor_stop(struct supervisor *supervisor, int exit_code)
 {
@@ -116,7 +108,7 @@ supervisor_stop(struct supervisor *supervisor, int exit_code)
 	if (supervisor->is_stop_announced)
 		stop_notice_send(supervisor->children,
 		    supervisor->process_count,
-		    find_successor(supervisor->reexec), node_now());
+		    reexec_passes_connections(supervisor->reexec), node_now());
 	supervisor->state = SUPERVISOR_STOPPING;
 	supervisor->exit_code = exit_code;
 	supervisor->kill_ms = supervisor_kill_deadline_ms(supervisor);

@@ -36,10 +36,6 @@
 #define QUERY_MS 10000
 /* How much longer than its workers the server process may be silent. */
 #define SILENCE_S 5
-/* Release 0.6.0 ignores a state with more keys, and then exits. */
-#define PREVIOUS_KEYS_MAX 256
-/* For one channel, and for all that is added after the last one. */
-#define SPARE_KEYS 16
 
 /* The signals that indicate a crash or a hang of the new program. */
 static const int fatal[] = {
@@ -648,21 +644,6 @@ reexec_leave_answer(struct supervisor *supervisor)
 	settings_add(&lines, "closed", "%" PRIu64, totals.closed);
 	CHECK(write(reexec->file, lines.data, lines.end) == (ssize_t)lines.end);
 	buffer_deinit(&lines);
-}
-
-bool
-reexec_has_room(const struct reexec *reexec)
-{
-	struct buffer text = {0};
-	size_t count = SPARE_KEYS;
-
-	if (!reexec->is_rollback)
-		return true;
-	read_whole(reexec->file, &text);
-	for (size_t i = 0; i < buffer_size(&text); i++)
-		count += text.data[i] == '\n';
-	buffer_deinit(&text);
-	return count <= PREVIOUS_KEYS_MAX;
 }
 
 void

@@ -134,12 +134,6 @@ void reexec_prepare(
 /* Completes that reply with the connections, once the workers have exited. */
 void reexec_leave_answer(struct supervisor *supervisor);
 
-/*
- * Returns false if the next program could not read the state with another
- * handover channel in it.
- */
-bool reexec_has_room(const struct reexec *reexec);
-
 /* After reexec_prepare(), leaves the next program a copy of a descriptor. */
 void reexec_leave(struct reexec *reexec, const char *name, int fd);
 

@@ -15,7 +15,7 @@
 /* A server does not name its release, but it passes on all of its settings. */
 #define NEW_IN_0_4 "config.memory.limit"
 #define NEW_IN_0_5 "config.shards.enabled"
-#define NEW_IN_0_6 "config.search.segment_documents"
+#define NEW_IN_0_7 "config.search.pace_writes"
 
 #define DATA_IS_TOO_NEW                                                  \
 	"the store or its log has writes that release " VERSION_PREVIOUS \
@@ -77,7 +77,7 @@ enum status
 release_change_check_source(
     const struct reexec *reexec, const struct config *config, struct error *err)
 {
-	if (source_lacks(reexec, NEW_IN_0_6) &&
+	if (source_lacks(reexec, NEW_IN_0_7) &&
 	    store_is_member(config_text(config, CONFIG_DATA_DIR)))
 		return error_set(err, STATUS_VERSION,
 		    "release " KVSTORE_VERSION

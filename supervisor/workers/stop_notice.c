@@ -8,11 +8,9 @@
 #define REPORT_MS 1000
 
 void
-stop_notice_send(struct child *children, size_t count,
-    enum stop_successor successor, uint64_t now_ms)
+stop_notice_send(
+    struct child *children, size_t count, bool has_successors, uint64_t now_ms)
 {
-	uint8_t byte = (uint8_t)successor;
-
 	for (size_t i = 0; i < count; i++) {
 		struct child *child = &children[i];
 		struct error ignored;
@@ -20,8 +18,7 @@ stop_notice_send(struct child *children, size_t count,
 		/* The notice counts as a delay until the first report. */
 		if (child->takes_stop_notice && child->control_fd >= 0 &&
 		    control_message_send(child->control_fd, CONTROL_STOP_SOON,
-			slice_of(&byte, successor != SUCCESSOR_NONE),
-			&ignored) == STATUS_OK)
+			slice_of("\1", has_successors), &ignored) == STATUS_OK)
 			child->delayed_stop_ms = now_ms;
 	}
 }

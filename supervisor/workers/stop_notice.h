@@ -10,10 +10,9 @@
 #ifndef SUPERVISOR_WORKERS_STOP_NOTICE_H
 #define SUPERVISOR_WORKERS_STOP_NOTICE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-
-#include "common/worker/stop_successor.h"
 
 struct child;
 
@@ -21,8 +20,8 @@ struct child;
  * Sends STOP_SOON to each running worker that supports it. If the workers have
  * successors, only the clients that cannot be handed over delay the stop.
  */
-void stop_notice_send(struct child *children, size_t count,
-    enum stop_successor successor, uint64_t now_ms);
+void stop_notice_send(
+    struct child *children, size_t count, bool has_successors, uint64_t now_ms);
 
 /*
  * Returns the time until which the latest reports delay the stop; 0 if they do

@@ -12,7 +12,7 @@ from support.nodes.node import KVCTL, PATIENCE
 from support.clients.resp_client import RespClient, RespError
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-RELEASES = ("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0")
+RELEASES = ("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0")
 PREVIOUS = RELEASES[-1]
 # A leader keeps an eighth of its disk in the log for a member that is down.
 DISK_BYTES = 256 << 20

@@ -75,9 +75,7 @@ session_encode(struct session *session, struct state_coder *coder)
 	code_head(&head, coder);
 	stream_encode(session->stream, coder);
 	code_session(session, coder);
-	/* Release 0.6.0 refuses a record with any further field. */
-	if (!session->front->stop.is_rollback)
-		code_optional(session, coder);
+	code_optional(session, coder);
 	if (spooled != NULL)
 		spool_input_encode(spooled, coder);
 }

@@ -32,19 +32,10 @@ session_spooled_request(const struct session *session)
 	    : stream_spooled_input(session->stream);
 }
 
-/* Release 0.6.0 would refuse the session, so its request has to end here. */
-static bool
-keeps_spooled_request(const struct session *session)
-{
-	return session->front->stop.is_rollback &&
-	    session_spooled_request(session) != NULL;
-}
-
 static bool
 is_in_request(const struct session *session)
 {
 	return session->state == SESSION_BUSY ||
-	    keeps_spooled_request(session) ||
 	    session_find_progress(session).is_in_request;
 }
 
@@ -88,9 +79,8 @@ session_needs_first_batch(const struct session *session)
 bool
 session_delays_first_batch(const struct session *session)
 {
-	/* A client that sends slowly could take any time. */
 	return session_needs_first_batch(session) &&
-	    !keeps_spooled_request(session) && !session_is_settled(session);
+	    !session_is_settled(session);
 }
 
 void

@@ -161,7 +161,6 @@ struct front_stop {
 	bool has_begun; /* also while it is only announced */
 	bool
 	    is_upgrade; /* new clients wait from STOP until this worker exits */
-	bool is_rollback; /* to 0.6.0, which takes no spooled input */
 	uint64_t begun_ms;
 	uint64_t total_ms; /* for how long sessions are spared from then on */
 	uint64_t session_ms; /* and for how long one of them */

@@ -181,7 +181,7 @@ check_indexes(const struct kvctl *kvctl, const json_t *member,
 
 	if (node == NULL)
 		return err->code;
-	/* Release 0.6.0 lacks it, and so does a store without search. */
+	/* A store without search lacks this field. */
 	if (json_object_get(node, "index_builds") != NULL)
 		status = check_builds(wait, node, err);
 	json_decref(node);

@@ -150,7 +150,7 @@ check_settings(const struct shard_link *source, const struct shard_link *target)
 	return code;
 }
 
-/* The move would bring the source's rules, and rule out a rollback unasked. */
+/* The move would enable the source's rules, which cannot be undone. */
 static enum exit_code
 check_rules(const struct shard_link *source, const struct shard_link *target)
 {

@@ -54,23 +54,12 @@ def make_older_store(node, release=BEFORE_FLOOR):
     return node
 
 
-def make_upgraded_store(node):
-    """Call before the first start of a standalone node. The previous release
-    creates the store, so that it can also open it later."""
+def make_upgraded_store(node, release=PREVIOUS):
+    """Call before the first start of a standalone node. That release creates
+    the store, so that it can also open it later."""
     programs = node.programs
-    make_older_store(node, PREVIOUS).programs = programs
+    make_older_store(node, release).programs = programs
     return node
-
-
-def start_upgraded_cluster(cluster):
-    """Replaces `cluster.start()`, like make_upgraded_store()."""
-    last = cluster.nodes[-1]
-    programs, last.programs = last.programs, programs_of(PREVIOUS)
-    cluster.start().wait_for_floor()
-    last.end_clean()
-    last.programs = programs
-    last.start()
-    return cluster
 
 
 def make_floor_store(node):

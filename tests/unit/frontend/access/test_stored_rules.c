@@ -1,7 +1,7 @@
 #include "frontend/access/stored_rules.h"
 #include "tests/support/suite.h"
 
-/* Stands for a previous release that lacked two of today's commands. */
+/* Stands for an older release that lacked two of today's commands. */
 static bool
 is_new(struct slice name)
 {
