@@ -779,6 +779,7 @@ static const struct queued_read_protocol queued_reads = {
 		.on_gone = waiters_on_gone, .resubmit = resp_exec_resubmit, \
 		.is_new = resp_stop_is_new, .reroute = resp_drain_reroute,  \
 		.is_in_transaction = resp_stop_is_in_transaction,           \
+		.is_watching = resp_stop_is_watching,                       \
 		.progress = resp_progress, .code = resp_code,               \
 		.code_optional = resp_code_optional,                        \
 		.queued_reads = &queued_reads,                              \

@@ -29,3 +29,11 @@ resp_stop_is_in_transaction(const struct session *session)
 	return resp->client.is_watching || resp->client.transaction != NULL ||
 	    resp->bridge.has_client;
 }
+
+bool
+resp_stop_is_watching(const struct session *session)
+{
+	const struct resp *resp = session->protocol_state;
+
+	return resp->client.is_watching && !resp->bridge.has_client;
+}

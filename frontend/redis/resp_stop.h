@@ -15,4 +15,7 @@ bool resp_stop_is_new(const struct session *session);
 /* As session_protocol.is_in_transaction(). */
 bool resp_stop_is_in_transaction(const struct session *session);
 
+/* As session_protocol.is_watching(). */
+bool resp_stop_is_watching(const struct session *session);
+
 #endif

@@ -191,6 +191,9 @@ struct session_protocol {
 	 */
 	bool (*is_in_transaction)(const struct session *session);
 
+	/* Returns true from a client's own WATCH to its EXEC. May be NULL. */
+	bool (*is_watching)(const struct session *session);
+
 	/* For session_handover.h. Both are NULL in a role without a store. */
 	struct session_progress (*progress)(const struct session *session);
 
@@ -289,9 +292,11 @@ struct session {
 	struct client_use *address;
 	struct client_use *user; /* NULL also as long as he is nobody by name */
 	uint64_t counted_bytes; /* of all that was taken of the stream */
-	/* Charged for the SELECT, MULTI or queued commands just taken. */
+	/* The SELECT, MULTI or queued commands that are not charged yet. */
 	uint64_t prelude_requests;
 	uint64_t prelude_bytes;
+	uint64_t allowance_due_ns; /* of a request over the limits; or 0 */
+	struct loop_timer *allowance_timer; /* usually NULL */
 	struct paced_session *paced; /* write_pacing.h; usually NULL */
 	/* For trace.h: the request that waits, by its place, and since when. */
 	uint64_t held_place;

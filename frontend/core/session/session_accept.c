@@ -196,6 +196,7 @@ session_free(struct session *session)
 	session_unclaim(session);
 	if (session->protocol != NULL)
 		session->protocol->close(session->protocol_state);
+	loop_timer_close(session->allowance_timer);
 	trace_forget(session);
 	write_pacing_forget(session);
 	pending_writes_deinit(&session->writes);

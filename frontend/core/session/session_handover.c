@@ -2,7 +2,8 @@
  * Not passed, of struct session:
  *   set up again   waiter front stream protocol_state state rest address user
  *                  link traced has_part kept_bytes replay_end marker_waiter
- *                  prelude_requests prelude_bytes
+ *                  prelude_requests prelude_bytes allowance_due_ns
+ *                  allowance_timer
  *   unset once it is settled, or set again by the next request
  *                  is_paused has_ended writes is_in_trial is_parked
  *                  request_claim parser_bytes copy_claim replies permit cold

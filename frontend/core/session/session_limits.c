@@ -1,8 +1,15 @@
 #include "frontend/core/session/session_limits.h"
 
+#include "common/base/arithmetic.h"
 #include "common/codec/checksum.h"
 #include "common/loop/loop.h"
 #include "frontend/core/session/session.h"
+#include "frontend/core/session/session_stop.h"
+
+/* A delayed request checks its client and its worker's stop this often. */
+#define POLL_MS 100U
+
+static void charge_prelude(struct session *session);
 
 void
 session_limits_enter(struct session *session)
@@ -19,10 +26,12 @@ session_limits_enter(struct session *session)
 void
 session_limits_leave(struct session *session)
 {
+	if (session->prelude_requests > 0)
+		charge_prelude(session);
 	client_limits_leave(session->address);
 	client_limits_leave(session->user);
 	session->address = session->user = NULL;
-	session->prelude_requests = session->prelude_bytes = 0;
+	session->allowance_due_ns = 0;
 }
 
 void
@@ -60,38 +69,79 @@ use_of(struct session *session)
 	return session->user;
 }
 
-enum status
+static void
+wake_session(void *session)
+{
+	session_wake(session);
+}
+
+/*
+ * A client repeats a refused transaction from its WATCH, and the reads would
+ * use up the allowance before each EXEC.
+ */
+static bool
+may_delay(const struct session *session)
+{
+	return session->protocol->is_watching != NULL &&
+	    session->protocol->is_watching(session) &&
+	    !session_stop_interrupts(session) &&
+	    !stream_peer_has_ended(session->stream);
+}
+
+enum limits_verdict
 session_limits_check(struct session *session, struct error *err)
 {
 	struct front *front = session->front;
+	struct client_use *use = use_of(session);
+	uint64_t now_ns = loop_now_ns(front->loop);
 
-	return client_limits_check(&front->client_limits, use_of(session),
-	    loop_now_ns(front->loop), err);
+	if (client_limits_check(&front->client_limits, use, now_ns, err) ==
+	    STATUS_OK)
+		return LIMITS_ALLOW;
+	/* The time is fixed, or the client's other requests could put it off. */
+	if (session->allowance_due_ns == 0)
+		session->allowance_due_ns = client_limits_due_ns(use);
+	if (now_ns >= session->allowance_due_ns)
+		return LIMITS_ALLOW;
+	if (!may_delay(session))
+		return LIMITS_REFUSE;
+	if (session->allowance_timer == NULL)
+		session->allowance_timer =
+		    loop_timer_create(front->loop, wake_session, session);
+	loop_timer_start(session->allowance_timer,
+	    u64_min(
+		(session->allowance_due_ns - now_ns) / 1000000 + 1, POLL_MS));
+	return LIMITS_DELAY;
+}
+
+static void
+charge_prelude(struct session *session)
+{
+	struct front *front = session->front;
+
+	client_limits_charge(&front->client_limits, use_of(session),
+	    session->prelude_requests, session->prelude_bytes,
+	    loop_now_ns(front->loop));
+	session->prelude_requests = session->prelude_bytes = 0;
 }
 
 void
 session_limits_charge(struct session *session, const struct request *request)
 {
-	struct front *front = session->front;
 	uint64_t taken_bytes = stream_received_bytes(session->stream) -
 	    stream_input(session->stream).size;
 	uint64_t bytes = taken_bytes - session->counted_bytes +
 	    buffer_size(request->out) - request->mark;
 
 	session->counted_bytes = taken_bytes;
-	if (request->is_uncharged && !request->is_excess)
-		return;
+	session->allowance_due_ns = 0;
 	/* Otherwise each retry of a transaction would prolong the refusals. */
-	if (request->is_excess)
-		client_limits_refund(&front->client_limits, use_of(session),
-		    session->prelude_requests, session->prelude_bytes);
-	else
-		client_limits_charge(&front->client_limits, use_of(session),
-		    bytes, loop_now_ns(front->loop));
-	if (request->is_certain) {
+	if (request->is_excess) {
+		session->prelude_requests = session->prelude_bytes = 0;
+	} else if (!request->is_uncharged) {
 		session->prelude_requests++;
 		session->prelude_bytes += bytes;
-	} else {
-		session->prelude_requests = session->prelude_bytes = 0;
+		if (!request->is_certain)
+			charge_prelude(session);
 	}
 }

@@ -25,14 +25,24 @@ void session_limits_renew(struct session *session);
 /* Whether more connections come from there than may. */
 bool session_is_surplus(const struct session *session, struct error *err);
 
-/* With an `address`: whether the client may ask for more now. */
-enum status
+enum limits_verdict {
+	LIMITS_ALLOW,
+	LIMITS_DELAY, /* the session is woken, and must check again */
+	LIMITS_REFUSE, /* `err` names the limit */
+};
+
+/*
+ * With an `address`: checks the rates for the next request. Only a request that
+ * follows WATCH is delayed.
+ */
+enum limits_verdict
 session_limits_check(struct session *session, struct error *err) MUST_CHECK;
 
 /*
  * With an `address`: counts a request that was taken off the stream, whatever
- * of it was taken before, and its reply. If the limits have refused it, takes
- * back the charges for the SELECT, MULTI or queued commands just before it.
+ * of it was taken before, and its reply. SELECT, MULTI and queued commands are
+ * charged with the request that follows them, unless the limits refuse that.
+ * So a transaction passes or fails like one request, whatever its size.
  */
 void
 session_limits_charge(struct session *session, const struct request *request);

@@ -105,15 +105,18 @@ await_rest(struct session *session, const struct request *request)
 static bool
 is_moderate(struct session *session, struct request *request)
 {
+	enum limits_verdict verdict;
 	struct error err;
 
 	if ((request->class != REQUEST_READ &&
 		request->class != REQUEST_WRITE) ||
-	    session_limits_check(session, &err) == STATUS_OK ||
 	    session_is_replaying(session))
 		return true;
+	verdict = session_limits_check(session, &err);
+	if (verdict == LIMITS_ALLOW)
+		return true;
 	/* The error must follow the replies to the pending writes. */
-	if (session->writes.count > 0)
+	if (verdict == LIMITS_DELAY || session->writes.count > 0)
 		return session_hold(session, SESSION_WAITING);
 	session->protocol->fail(session, request, &err);
 	request->is_excess = true;

@@ -70,11 +70,11 @@ client_limits_check(const struct client_limits *limits,
 	return STATUS_OK;
 }
 
-static uint64_t
-cost_ns(uint64_t count, uint64_t rate)
+uint64_t
+client_limits_due_ns(const struct client_use *use)
 {
-	return rate == 0 ? 0
-			 : (uint64_t)((double)count / (double)rate * SECOND_NS);
+	return u64_excess(
+	    u64_max(use->requests_until_ns, use->bytes_until_ns), SECOND_NS);
 }
 
 static void
@@ -84,25 +84,16 @@ charge(uint64_t *until_ns, uint64_t count, uint64_t rate, uint64_t now_ns)
 		return;
 	if (*until_ns < now_ns)
 		*until_ns = now_ns;
-	*until_ns += cost_ns(count, rate);
+	*until_ns += (uint64_t)((double)count / (double)rate * SECOND_NS);
 }
 
 void
 client_limits_charge(const struct client_limits *limits, struct client_use *use,
-    uint64_t bytes, uint64_t now_ns)
+    uint64_t requests, uint64_t bytes, uint64_t now_ns)
 {
-	charge(&use->requests_until_ns, 1, limits->rates.requests, now_ns);
+	charge(
+	    &use->requests_until_ns, requests, limits->rates.requests, now_ns);
 	charge(&use->bytes_until_ns, bytes, limits->rates.bytes, now_ns);
-}
-
-void
-client_limits_refund(const struct client_limits *limits, struct client_use *use,
-    uint64_t requests, uint64_t bytes)
-{
-	use->requests_until_ns = u64_excess(
-	    use->requests_until_ns, cost_ns(requests, limits->rates.requests));
-	use->bytes_until_ns = u64_excess(
-	    use->bytes_until_ns, cost_ns(bytes, limits->rates.bytes));
 }
 
 static void

@@ -68,13 +68,12 @@ enum status client_limits_check(const struct client_limits *limits,
     const struct client_use *use, uint64_t now_ns,
     struct error *err) MUST_CHECK;
 
-/* Charges one answered request. `bytes` includes its reply. */
-void client_limits_charge(const struct client_limits *limits,
-    struct client_use *use, uint64_t bytes, uint64_t now_ns);
+/* Returns the time from which that check passes, without further charges. */
+uint64_t client_limits_due_ns(const struct client_use *use);
 
-/* Takes back earlier charges. */
-void client_limits_refund(const struct client_limits *limits,
-    struct client_use *use, uint64_t requests, uint64_t bytes);
+/* Charges answered requests. `bytes` includes their replies. */
+void client_limits_charge(const struct client_limits *limits,
+    struct client_use *use, uint64_t requests, uint64_t bytes, uint64_t now_ns);
 
 /* Call periodically: forgets the clients that have disconnected. */
 void client_limits_sweep(struct client_limits *limits, uint64_t now_ns);

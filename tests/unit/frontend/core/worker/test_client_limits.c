@@ -19,7 +19,7 @@ ask(struct client_limits *limits, struct client_use *use, uint64_t bytes,
 
 	while (count < 1000 &&
 	    client_limits_check(limits, use, now_ns, &err) == STATUS_OK) {
-		client_limits_charge(limits, use, bytes, now_ns);
+		client_limits_charge(limits, use, 1, bytes, now_ns);
 		count++;
 	}
 	return count;
