@@ -97,11 +97,14 @@ net_create(struct loop *loop, const struct net_options *options)
 	net->sweep_timer = loop_timer_create(loop, on_sweep, net);
 	net->hold_timer = loop_timer_create(loop, hold_on_timer, net);
 	net->handshake_timer = loop_timer_create(loop, handshake_on_timer, net);
+	net->read_ahead_timer =
+	    loop_timer_create(loop, read_ahead_on_timer, net);
 	net->read_bytes = mem_new(NET_READ_BYTES);
 	TAILQ_INIT(&net->streams);
 	TAILQ_INIT(&net->work);
 	TAILQ_INIT(&net->first);
 	TAILQ_INIT(&net->held);
+	TAILQ_INIT(&net->observed);
 	TAILQ_INIT(&net->handshakes);
 	return net;
 }
@@ -191,6 +194,7 @@ net_close(struct net *net)
 	loop_task_cancel(net->loop, &net->work_task);
 	loop_timer_close(net->sweep_timer);
 	loop_timer_close(net->hold_timer);
+	loop_timer_close(net->read_ahead_timer);
 	loop_timer_close(net->handshake_timer);
 	while (net->spare_count > 0)
 		buffer_deinit(&net->spare_outputs[--net->spare_count]);

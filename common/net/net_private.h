@@ -91,6 +91,16 @@ struct stream {
 		uint64_t bytes; /* sent and received until then */
 		bool is_slow;
 	} pace;
+	/* stream_read_ahead.c: */
+	struct {
+		struct spool_buffer *bytes; /* as received; NULL if empty */
+		bool is_cut;
+		bool is_receiving;
+		bool is_observed; /* it is in the net's `observed` */
+		uint64_t progress;
+		uint64_t progress_ms;
+		TAILQ_ENTRY(stream) link;
+	} ahead;
 	/* If it is encrypted (cipher.c): */
 	struct tls_session *cipher; /* NULL: it is plain */
 	struct buffer sealed; /* output on its way out */
@@ -143,6 +153,8 @@ struct net {
 	struct loop_timer *sweep_timer;
 	struct stream_list held; /* with held output, oldest first */
 	struct loop_timer *hold_timer;
+	struct stream_list observed; /* their sockets have refused output */
+	struct loop_timer *read_ahead_timer;
 	struct stream_list handshakes;
 	struct loop_timer *handshake_timer;
 	uint64_t handshake_turn_ns; /* of the last one that was not queued */
@@ -174,6 +186,39 @@ void stream_sweep(struct stream *stream, uint64_t now_ms);
 
 /* Reads from the socket, and calls on_data. May free the stream. */
 void stream_receive(struct stream *stream);
+
+/*
+ * Makes received bytes the stream's input, and calls on_data. They are in the
+ * net's `read_bytes`, or directly follow those of `kept`.
+ */
+void stream_accept_bytes(struct stream *stream, struct slice bytes);
+
+/* Makes the socket's watch match the stream's state, unless that is CLOSED. */
+void stream_update_interest(struct stream *stream);
+
+/* Returns true while the stream's next input is not that of the socket. */
+static inline bool
+read_ahead_replaces_socket(const struct stream *stream)
+{
+	return stream->ahead.bytes != NULL || stream->ahead.is_cut;
+}
+
+/* Call when the socket has refused output. */
+void read_ahead_observe(struct stream *stream);
+
+/* The callback of `read_ahead_timer`; `context` is the net. */
+void read_ahead_on_timer(void *context);
+
+/* Reads from the socket, while `ahead.is_receiving`. */
+void read_ahead_receive(struct stream *stream);
+
+/* While it replaces the socket: passes the next bytes on, or the end. */
+void read_ahead_deliver(struct stream *stream);
+
+/* For a handover: moves the bytes of a plain stream to its input, if few. */
+void read_ahead_inline(struct stream *stream);
+
+void read_ahead_close(struct stream *stream);
 
 /*
  * For a readable stream that is not known to be ready for plaintext. Returns

@@ -243,18 +243,20 @@ can_inherit(const struct spool_file *spool, const struct spool_range *range,
 {
 	struct stat info;
 
-	return spool != NULL && range->offset % SPOOL_REGION_BYTES == 0 &&
+	return spool != NULL &&
 	    range->offset / SPOOL_REGION_BYTES < spool->region_count &&
-	    range->size <= room.reserved && room.reserved <= room.capacity &&
+	    range->offset % SPOOL_REGION_BYTES + range->size <= room.reserved &&
+	    room.reserved <= room.capacity &&
 	    room.capacity <= SPOOL_REGION_BYTES &&
 	    fstat(range->fd, &info) == 0 &&
 	    range->offset + range->size <= (uint64_t)info.st_size;
 }
 
-struct spool_buffer *
-spool_buffer_inherit(struct spool_file *spool, const struct spool_range *range,
+static struct spool_buffer *
+inherit_range(struct spool_file *spool, const struct spool_range *range,
     struct spool_room room)
 {
+	uint64_t start = range->offset % SPOOL_REGION_BYTES;
 	struct spool_buffer *buffer;
 
 	if (!can_inherit(spool, range, room)) {
@@ -265,14 +267,40 @@ spool_buffer_inherit(struct spool_file *spool, const struct spool_range *range,
 	*buffer = (struct spool_buffer){.spool = spool,
 	    .fd = range->fd,
 	    .region = (unsigned)(range->offset / SPOOL_REGION_BYTES),
-	    .end = range->size,
+	    .freed = start / STEP_BYTES * STEP_BYTES,
+	    .start = start,
+	    .end = start + range->size,
 	    .reserved = room.reserved,
 	    .capacity = room.capacity};
-	spool->bytes += room.reserved;
-	if (map_region(buffer))
+	spool->bytes += buffer->reserved - buffer->freed;
+	return buffer;
+}
+
+struct spool_buffer *
+spool_buffer_inherit(struct spool_file *spool, const struct spool_range *range,
+    struct spool_room room)
+{
+	struct spool_buffer *buffer;
+
+	if (range->offset % SPOOL_REGION_BYTES != 0) {
+		(void)close(range->fd);
+		return NULL;
+	}
+	buffer = inherit_range(spool, range, room);
+	if (buffer == NULL || map_region(buffer))
 		return buffer;
 	spool_buffer_close(buffer);
 	return NULL;
+}
+
+struct spool_buffer *
+spool_buffer_inherit_queue(
+    struct spool_file *spool, const struct spool_range *range)
+{
+	uint64_t end = range->offset % SPOOL_REGION_BYTES + range->size;
+
+	return inherit_range(spool, range,
+	    (struct spool_room){round_up(end), SPOOL_REGION_BYTES});
 }
 
 size_t

@@ -95,6 +95,10 @@ struct spool_room spool_buffer_room(const struct spool_buffer *buffer);
 struct spool_buffer *spool_buffer_inherit(struct spool_file *spool,
     const struct spool_range *range, struct spool_room room);
 
+/* The same for a queue. */
+struct spool_buffer *spool_buffer_inherit_queue(
+    struct spool_file *spool, const struct spool_range *range);
+
 /* Returns the bytes that are not consumed; 0 for NULL. */
 size_t spool_buffer_size(const struct spool_buffer *buffer);
 

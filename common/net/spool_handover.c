@@ -100,7 +100,8 @@ void
 spool_input_encode(const struct spool_buffer *buffer, struct state_coder *coder)
 {
 	struct spool_range range = spool_buffer_range(buffer);
-	struct spool_room room = spool_buffer_room(buffer);
+	struct spool_room room =
+	    buffer != NULL ? spool_buffer_room(buffer) : (struct spool_room){0};
 
 	code_input(&range, &room, coder);
 }
@@ -115,6 +116,6 @@ spool_input_decode(struct spool_file *spool, struct state_coder *coder)
 	code_input(&range, &room, coder);
 	if (range.size > 0)
 		buffer = spool_buffer_inherit(spool, &range, room);
-	(void)state_require(coder, buffer != NULL);
+	(void)state_require(coder, buffer != NULL || range.size == 0);
 	return buffer;
 }

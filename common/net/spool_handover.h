@@ -17,11 +17,11 @@ void spool_range_code(struct spool_range *range, struct state_coder *coder);
 /* Puts a decoded range before the stream's output, and takes its descriptor. */
 void spool_range_send(struct stream *stream, const struct spool_range *range);
 
-/* The buffer must be mapped and not empty, with nothing consumed. */
+/* The buffer is NULL, or mapped and not empty, with nothing consumed. */
 void spool_input_encode(
     const struct spool_buffer *buffer, struct state_coder *coder);
 
-/* Returns a mapped buffer, or NULL with a failed coder. */
+/* Returns a mapped buffer, or NULL if there was none or the coder failed. */
 struct spool_buffer *
 spool_input_decode(struct spool_file *spool, struct state_coder *coder);
 

@@ -28,7 +28,6 @@
 static void on_ready(void *context, unsigned ready);
 static void stream_flush(struct stream *stream);
 static void stream_turn(struct stream *stream);
-static void interest_update(struct stream *stream);
 static void end_tell(struct stream *stream);
 
 static const char *const state_names[] = {
@@ -92,20 +91,20 @@ stream_create(struct net *net, int fd, const struct stream_handlers *handlers,
 	net->stream_count++;
 	/* The first visit at the end of the turn also starts the sweep. */
 	net_queue(net, stream);
-	interest_update(stream);
+	stream_update_interest(stream);
 	return stream;
 }
 
-static void
-interest_update(struct stream *stream)
+void
+stream_update_interest(struct stream *stream)
 {
 	unsigned interest = 0;
 
 	if (stream->state == STREAM_OPEN && !stream->is_unwatched &&
 	    !stream->is_blocked && !stream->has_ended &&
-	    !stream->awaits_handshake)
+	    !stream->awaits_handshake && !read_ahead_replaces_socket(stream))
 		interest |= LOOP_READ;
-	if (stream->state == STREAM_LINGERING)
+	if (stream->state == STREAM_LINGERING || stream->ahead.is_receiving)
 		interest |= LOOP_READ;
 	if (stream->is_write_awaited)
 		interest |= LOOP_WRITE;
@@ -152,6 +151,7 @@ stream_free(struct stream *stream)
 		net->encrypted_count--;
 	}
 	spooled_close(stream);
+	read_ahead_close(stream);
 	buffer_deinit(&stream->kept);
 	buffer_deinit(&stream->output);
 	buffer_deinit(&stream->sealed);
@@ -184,6 +184,8 @@ stream_work(struct stream *stream)
 		return;
 	}
 	stream_take_due_turn(stream);
+	if (UNLIKELY(read_ahead_replaces_socket(stream)))
+		read_ahead_deliver(stream);
 	stream_flush(stream);
 	end_tell(stream);
 }
@@ -260,6 +262,24 @@ linger_read(struct stream *stream)
 }
 
 void
+stream_accept_bytes(struct stream *stream, struct slice bytes)
+{
+	if (UNLIKELY(stream->cipher != NULL)) {
+		if (cipher_take(stream, bytes))
+			stream_turn(stream);
+		return;
+	}
+	stream->received_bytes += bytes.size;
+	if (buffer_size(&stream->kept) == 0)
+		stream->fresh = bytes;
+	else if (bytes.data == stream->net->read_bytes)
+		buffer_append_slice(&stream->kept, bytes);
+	else
+		buffer_commit(&stream->kept, bytes.size);
+	stream_turn(stream);
+}
+
+void
 stream_receive(struct stream *stream)
 {
 	struct buffer *kept = &stream->kept;
@@ -282,25 +302,14 @@ stream_receive(struct stream *stream)
 	stream->active_ms = loop_now_ms(stream->net->loop);
 	if (got == 0) {
 		stream->has_ended = true;
-		interest_update(stream);
+		stream_update_interest(stream);
 		end_tell(stream);
 		return;
 	}
 	stream->net->received_bytes += (uint64_t)got;
 	if (UNLIKELY(!stream->has_begun))
 		cipher_begin(stream, place[0]);
-	if (UNLIKELY(stream->cipher != NULL)) {
-		if (cipher_take(stream, slice_of(place, (size_t)got)))
-			stream_turn(stream);
-		send_later(stream);
-		return;
-	}
-	stream->received_bytes += (uint64_t)got;
-	if (have > 0)
-		buffer_commit(kept, (size_t)got);
-	else
-		stream->fresh = slice_of(place, (size_t)got);
-	stream_turn(stream);
+	stream_accept_bytes(stream, slice_of(place, (size_t)got));
 	send_later(stream);
 }
 
@@ -317,6 +326,12 @@ on_ready(void *context, unsigned ready)
 		linger_read(stream);
 		return;
 	}
+	if (UNLIKELY(stream->ahead.is_receiving)) {
+		read_ahead_receive(stream);
+		if ((ready & LOOP_WRITE) != 0)
+			stream_flush(stream);
+		return;
+	}
 	/*
 	 * A pause leaves the watch alone, since most are over before more
 	 * bytes come; when they do come, it is time to stop watching.
@@ -329,7 +344,7 @@ on_ready(void *context, unsigned ready)
 			return;
 		}
 		stream->is_unwatched = true;
-		interest_update(stream);
+		stream_update_interest(stream);
 		return;
 	}
 	/* Otherwise the input could grow faster than the turns consume it. */
@@ -338,7 +353,7 @@ on_ready(void *context, unsigned ready)
 		return;
 	if (UNLIKELY(stream->net->options.cipher != NULL) &&
 	    !stream->is_ready && handshake_must_wait(stream))
-		interest_update(stream);
+		stream_update_interest(stream);
 	else
 		stream_receive(stream);
 }
@@ -371,7 +386,8 @@ all_sent(struct stream *stream)
 	 * the peer may lose our last words: so shut our side, read on, and
 	 * close when the peer does.
 	 */
-	if (stream->has_ended || shutdown(stream->fd, SHUT_WR) != 0) {
+	if ((stream->has_ended && !stream->ahead.is_cut) ||
+	    shutdown(stream->fd, SHUT_WR) != 0) {
 		stream_end(stream, STREAM_END_OURS);
 		return;
 	}
@@ -456,6 +472,8 @@ stream_flush(struct stream *stream)
 	    !stream_send(stream))
 		return;
 	is_sent = !stream->is_write_awaited;
+	if (UNLIKELY(!is_sent))
+		read_ahead_observe(stream);
 	waiting = buffer_size(output);
 	if (UNLIKELY(stream_has_sources(stream))) {
 		if (is_sent ||
@@ -482,7 +500,7 @@ stream_flush(struct stream *stream)
 		all_sent(stream);
 	if (stream->state == STREAM_CLOSED)
 		return;
-	interest_update(stream);
+	stream_update_interest(stream);
 	if (stream->tells_drained &&
 	    (stream_has_sources(stream) ? waiting <= SOURCE_DRAINED_BYTES
 					: is_sent)) {
@@ -627,7 +645,7 @@ stream_resume(struct stream *stream)
 	/* It also tells of an end that was seen before the pause. */
 	stream->wants_turn = true;
 	net_queue(stream->net, stream);
-	interest_update(stream);
+	stream_update_interest(stream);
 }
 
 size_t

@@ -140,6 +140,8 @@ struct stream_handlers {
 	    struct stream *stream, void *context, enum stream_end why);
 	/* What stream_tell_drained() asked for. May be NULL. */
 	void (*on_drained)(struct stream *stream, void *context);
+	/* Whether the peer may use the spool. NULL: no stream_read_ahead.h. */
+	bool (*may_read_ahead)(struct stream *stream, void *context);
 };
 
 struct listener_options {

@@ -72,8 +72,12 @@ code_record(struct stream_state_record *record, struct state_coder *coder)
 void
 stream_encode(struct stream *stream, struct state_coder *coder)
 {
-	struct slice input = stream_input(stream);
-	struct stream_state_record record = {
+	struct stream_state_record record;
+	struct slice input;
+
+	read_ahead_inline(stream);
+	input = stream_input(stream);
+	record = (struct stream_state_record){
 	    .fd = stream->fd,
 	    .has_begun = stream->has_begun,
 	    .active_ms = stream->active_ms,
@@ -99,6 +103,7 @@ stream_close_passed(struct stream *stream)
 		spool_buffer_close(stream->spooled_output);
 		stream->spooled_output = NULL;
 	}
+	spool_buffer_mark_passed(stream->ahead.bytes);
 	stream_close(stream);
 }
 

@@ -40,7 +40,9 @@ stream_sweep(struct stream *stream, uint64_t now_ms)
 	if (stream->state == STREAM_CLOSED)
 		return;
 	/* Bytes that have come hide the end from the watch. */
-	if (stream->ends_with_peer && stream->is_unwatched &&
+	if (stream->ends_with_peer &&
+	    (stream->is_unwatched || stream->ahead.is_observed ||
+		read_ahead_replaces_socket(stream)) &&
 	    stream_peer_has_ended(stream)) {
 		stream_end(stream, STREAM_END_PEER);
 		return;
@@ -83,7 +85,7 @@ stream_input_is_stalled(const struct stream *stream, uint64_t ms)
 	struct pollfd input = {.fd = stream->fd, .events = POLLIN};
 
 	/* Bytes may have arrived while this process was not running. */
-	return stream->state == STREAM_OPEN &&
+	return stream->state == STREAM_OPEN && stream->ahead.bytes == NULL &&
 	    stream_silence_ms(stream) >= ms && poll(&input, 1, 0) == 0;
 }
 

@@ -18,6 +18,7 @@
 #include "common/handover/state_coder.h"
 #include "common/net/spool_handover.h"
 #include "common/net/stream_handover.h"
+#include "common/net/stream_read_ahead.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
 #include "frontend/core/session/session_requests.h"
@@ -77,8 +78,10 @@ session_encode(struct session *session, struct state_coder *coder)
 	stream_encode(session->stream, coder);
 	code_session(session, coder);
 	code_optional(session, coder);
-	if (spooled != NULL)
+	if (spooled != NULL || stream_has_read_ahead(session->stream))
 		spool_input_encode(spooled, coder);
+	if (stream_has_read_ahead(session->stream))
+		stream_code_read_ahead(session->stream, coder);
 }
 
 void
@@ -184,6 +187,8 @@ session_decode(
 		code_optional(session, coder);
 	if (coder->input.size > 0)
 		decode_spooled_request(session, coder);
+	if (coder->input.size > 0)
+		stream_code_read_ahead(stream, coder);
 	if (!state_require(coder, coder->input.size == 0) ||
 	    !is_allowed(session)) {
 		stream_finish(stream);

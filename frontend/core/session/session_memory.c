@@ -6,6 +6,7 @@
 #include "common/command/limits.h"
 #include "common/metrics/metrics.h"
 #include "common/net/stream.h"
+#include "common/net/stream_read_ahead.h"
 #include "common/net/stream_source.h"
 #include "common/net/stream_spool.h"
 #include "frontend/core/session/session.h"
@@ -18,16 +19,10 @@ in_steps(size_t bytes)
 	    LARGE_REQUEST_BYTES;
 }
 
-/* A client is stalled after this part of limits.request_timeout. */
-#define STALL_DIVISOR 10u
-#define STALL_MS_MIN 1000u
-
 uint64_t
 session_stall_ms(const struct session *session)
 {
-	uint64_t ms = session->front->limits.request_ms / STALL_DIVISOR;
-
-	return ms > STALL_MS_MIN ? ms : STALL_MS_MIN;
+	return stream_stall_ms(session->front->limits.request_ms);
 }
 
 /* Requests */

@@ -7,6 +7,7 @@
 
 #include "common/base/check.h"
 #include "common/loop/loop.h"
+#include "common/net/stream_read_ahead.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/trace.h"
 
@@ -82,6 +83,13 @@ session_finish_idle(struct session *session)
 	    session->protocol->on_finish != NULL &&
 	    !stream_is_ending(session->stream))
 		session->protocol->on_finish(session);
+	if (stream_input_is_cut(session->stream) &&
+	    !stream_is_ending(session->stream))
+		session->protocol->refuse(session, STATUS_LIMITED,
+		    "the pipeline exceeds the node's spool, so this request "
+		    "and all later ones were not applied: read replies while "
+		    "sending, or send shorter pipelines",
+		    stream_output(session->stream));
 	stream_finish(session->stream);
 }
 

@@ -704,11 +704,18 @@ on_drained(struct stream *stream, void *context)
 		session->protocol->on_room(session);
 }
 
+static bool
+may_read_ahead(struct stream *stream, void *context)
+{
+	return !is_unauthenticated(context);
+}
+
 const struct stream_handlers session_handlers = {
     .on_data = on_data,
     .on_end = on_end,
     .on_closed = on_closed,
     .on_drained = on_drained,
+    .may_read_ahead = may_read_ahead,
 };
 
 /* All sessions */

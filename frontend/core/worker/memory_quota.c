@@ -168,8 +168,8 @@ memory_quota_shrink(
 	grant_waiting(quota);
 }
 
-static bool
-has_waiting(const struct memory_quota *quota)
+bool
+memory_quota_has_waiting(const struct memory_quota *quota)
 {
 	const struct memory_claim *claim;
 
@@ -186,7 +186,7 @@ memory_quota_spool_slow(struct memory_quota *quota)
 	struct memory_claim *next;
 	bool has_slow = false;
 
-	if (!has_waiting(quota) && !is_exceeded(quota))
+	if (!memory_quota_has_waiting(quota) && !is_exceeded(quota))
 		return false;
 	/* Decide first: spooling one claim grants others. */
 	TAILQ_FOREACH(claim, &quota->claims, link) {
@@ -248,7 +248,7 @@ memory_quota_check(
 {
 	struct memory_claim *claim;
 	struct memory_claim *next;
-	bool some_wait = has_waiting(quota);
+	bool some_wait = memory_quota_has_waiting(quota);
 
 	for (claim = TAILQ_FIRST(&quota->claims); claim != NULL; claim = next) {
 		next = TAILQ_NEXT(claim, link);

@@ -101,6 +101,8 @@ void memory_quota_renew(
 void memory_quota_shrink(
     struct memory_quota *quota, struct memory_claim *claim, size_t bytes);
 
+bool memory_quota_has_waiting(const struct memory_quota *quota);
+
 /*
  * If the quota is exhausted, calls `spool` of the slow claims, and if there are
  * any, also of the waiting ones. Returns false if it was not exhausted. Call it

@@ -12,6 +12,7 @@
 #include "common/base/text.h"
 #include "common/command/limits.h"
 #include "common/loop/loop.h"
+#include "common/net/spool_file.h"
 #include "common/net/stream.h"
 #include "common/worker/settings.h"
 #include "frontend/core/bridge_port.h"
@@ -25,6 +26,9 @@
 
 /* A link that was idle for one to two such periods is closed. */
 #define IDLE_MS 5000U
+
+/* A link with large replies gives way to others after this much silence. */
+#define SILENCE_MS 100U
 
 /* Other large replies wait while a link discards, so that must end too. */
 #define DISCARDED_BYTES_MAX (512U << 20)
@@ -49,7 +53,8 @@ static const unsigned links_max[LANE_COUNT] = {
 struct lane {
 	TAILQ_HEAD(, bridge_exchange) queue;
 	unsigned busy_count;
-	bool has_large_link; /* one with over LARGE_REPLY_BYTES of replies */
+	/* The one with over LARGE_REPLY_BYTES of replies in memory, or NULL. */
+	struct bridge_link *large_link;
 };
 
 struct bridge_link {
@@ -66,6 +71,8 @@ struct bridge_link {
 	bool is_accepted;
 	bool is_large;
 	bool is_paused; /* until it may be large */
+	uint64_t received_ms;
+	struct spool_buffer *spooled; /* in place of its replies; or NULL */
 };
 
 TAILQ_HEAD(link_list, bridge_link);
@@ -81,6 +88,7 @@ struct bridge {
 	struct loop_task dispatch;
 	struct loop_timer *retry_timer;
 	struct loop_timer *idle_timer;
+	struct loop_timer *silence_timer;
 };
 
 static void on_link_ready(void *context, unsigned ready);
@@ -163,7 +171,9 @@ release_link(struct bridge_link *link)
 	if (link->is_large || !TAILQ_EMPTY(&lane->queue))
 		loop_defer(bridge->front->loop, &bridge->dispatch);
 	if (link->is_large)
-		lane->has_large_link = false;
+		lane->large_link = NULL;
+	spool_buffer_close(link->spooled);
+	link->spooled = NULL;
 	lane->busy_count--;
 	link->is_large = link->is_paused = false;
 	link->exchange = NULL;
@@ -339,12 +349,95 @@ claim_memory(struct bridge_link *link)
 	struct lane *lane = lane_of(link->bridge, link->exchange);
 
 	/* The turn comes first, or its holder could wait for this claim. */
-	if (!link->is_large && lane->has_large_link)
+	if (!link->is_large && lane->large_link != NULL)
 		return false;
-	link->is_large = lane->has_large_link = true;
+	link->is_large = true;
+	lane->large_link = link;
+	if (!loop_timer_is_running(link->bridge->silence_timer))
+		loop_timer_start(link->bridge->silence_timer, SILENCE_MS);
 	return session->stream == NULL ||
-	    session_reserve_reply(
-		session, buffer_size(&link->exchange->replies));
+	    session_reserve_reply(session,
+		buffer_size(&link->exchange->replies) +
+		    spool_buffer_size(link->spooled));
+}
+
+static void
+pause_link(struct bridge_link *link)
+{
+	link->is_paused = true;
+	TAILQ_INSERT_TAIL(&link->bridge->paused, link, list_link);
+	update_interest(link);
+	retry_soon(link->bridge);
+}
+
+/* Gives up the link's turn and memory, if the spool has room. */
+static void
+spool_replies(struct bridge_link *link)
+{
+	struct bridge_exchange *exchange = link->exchange;
+	struct spool_buffer *spooled =
+	    spool_buffer_create(link->bridge->front->spool);
+
+	if (spooled == NULL ||
+	    !spool_buffer_append(spooled, buffer_slice(&exchange->replies))) {
+		spool_buffer_close(spooled);
+		return;
+	}
+	link->spooled = spooled;
+	link->is_large = false;
+	lane_of(link->bridge, exchange)->large_link = NULL;
+	buffer_deinit(&exchange->replies);
+	session_replies_release(exchange->session);
+}
+
+/* Returns false if the link must wait, or has been closed. */
+static bool
+restore_replies(struct bridge_link *link)
+{
+	if (link->is_paused)
+		return false;
+	if (!claim_memory(link)) {
+		pause_link(link);
+		return false;
+	}
+	while (spool_buffer_size(link->spooled) > 0) {
+		struct slice bytes = spool_buffer_read(link->spooled);
+
+		if (bytes.size == 0) {
+			on_link_lost(link);
+			return false;
+		}
+		buffer_append_slice(&link->exchange->replies, bytes);
+		spool_buffer_consume(link->spooled, bytes.size);
+	}
+	spool_buffer_close(link->spooled);
+	link->spooled = NULL;
+	return true;
+}
+
+/*
+ * After a large reply, the next command of a pipeline may wait for long, as in
+ * a CLIENT PAUSE. Other large replies must not wait with it.
+ */
+static void
+on_silence_check(void *context)
+{
+	struct bridge *bridge = context;
+	uint64_t now_ms = loop_now_ms(bridge->front->loop);
+	bool is_contended = !TAILQ_EMPTY(&bridge->paused) ||
+	    memory_quota_has_waiting(&bridge->front->replies);
+
+	for (size_t i = 0; i < LANE_COUNT; i++) {
+		struct bridge_link *link = bridge->lanes[i].large_link;
+
+		if (link == NULL)
+			continue;
+		if (link->is_paused || link->spooled != NULL)
+			link->received_ms = now_ms;
+		if (is_contended && now_ms - link->received_ms >= SILENCE_MS)
+			spool_replies(link);
+		loop_timer_start(bridge->silence_timer, SILENCE_MS);
+	}
 }
 
 static void
@@ -359,10 +452,7 @@ await_more(struct bridge_link *link)
 		    "have run: request less at a time");
 	} else if (size > LARGE_REPLY_BYTES && !link->is_paused &&
 	    !claim_memory(link)) {
-		link->is_paused = true;
-		TAILQ_INSERT_TAIL(&link->bridge->paused, link, list_link);
-		update_interest(link);
-		retry_soon(link->bridge);
+		pause_link(link);
 	}
 }
 
@@ -378,6 +468,7 @@ receive_replies(struct bridge_link *link)
 
 	if (size < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
+	link->received_ms = loop_now_ms(link->bridge->front->loop);
 	if (size > 0)
 		buffer_commit(replies, (size_t)size);
 	switch (size > 0 ? scan_replies(link) : RESP_READ_MALFORMED) {
@@ -401,10 +492,10 @@ on_link_ready(void *context, unsigned ready)
 	/* Nothing arrives on an idle link but its end. */
 	if (link->exchange == NULL)
 		close_idle_link(link);
-	else if ((ready & LOOP_READ) != 0)
-		receive_replies(link);
-	else
+	else if ((ready & LOOP_READ) == 0)
 		send_request(link);
+	else if (link->spooled == NULL || restore_replies(link))
+		receive_replies(link);
 }
 
 /* The queues */
@@ -524,6 +615,8 @@ bridge_create(struct front *front)
 	    loop_timer_create(front->loop, dispatch_queues, bridge);
 	bridge->idle_timer =
 	    loop_timer_create(front->loop, on_idle_check, bridge);
+	bridge->silence_timer =
+	    loop_timer_create(front->loop, on_silence_check, bridge);
 	return bridge;
 }
 
@@ -535,5 +628,6 @@ bridge_close(struct bridge *bridge)
 	loop_task_cancel(bridge->front->loop, &bridge->dispatch);
 	loop_timer_close(bridge->retry_timer);
 	loop_timer_close(bridge->idle_timer);
+	loop_timer_close(bridge->silence_timer);
 	mem_free(bridge);
 }

@@ -64,8 +64,7 @@ leave_ms(void *context)
 static void
 process_start(struct process *process, bool hangs)
 {
-	static const struct stream_handlers handlers = {
-	    on_data, NULL, NULL, NULL};
+	static const struct stream_handlers handlers = {.on_data = on_data};
 	struct listener_options listening = {.on_accept = on_accept,
 	    .context = process,
 	    .handlers = &handlers,

@@ -70,7 +70,7 @@ static void
 server_listen(struct server *server, unsigned connections_kept)
 {
 	static const struct stream_handlers handlers = {
-	    on_data, NULL, on_closed, NULL};
+	    .on_data = on_data, .on_closed = on_closed};
 	struct listener_options listening = {.on_accept = on_accept,
 	    .context = server,
 	    .handlers = &handlers,

@@ -117,7 +117,7 @@ on_drained(struct stream *stream, void *context)
 }
 
 static const struct stream_handlers handlers = {
-    on_data, on_end, on_closed, on_drained};
+    on_data, on_end, on_closed, on_drained, NULL};
 
 static void
 on_time(void *context)
@@ -650,7 +650,7 @@ static void
 stream_may_be_closed_in_its_own_callback(void)
 {
 	static const struct stream_handlers closing = {
-	    on_close_at_once, NULL, on_closed, NULL};
+	    .on_data = on_close_at_once, .on_closed = on_closed};
 	struct server server;
 	struct buffer heard = {0};
 
@@ -701,7 +701,7 @@ static void
 crowd_run(struct crowd *crowd)
 {
 	static const struct stream_handlers in_crowd = {
-	    on_crowd_data, NULL, NULL, NULL};
+	    .on_data = on_crowd_data};
 	struct net_options options = {.connections_max = 100,
 	    .input_bytes_max = 1000,
 	    .output_bytes_high = 1000,
