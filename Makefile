@@ -46,7 +46,7 @@ MODULES := common/base common/revision common/executor common/log \
     common/types common/command common/shard \
     common/lsm/record common/lsm/memtable common/lsm/table common/lsm/view common/move \
     common/journal common/handover common/loop common/net common/metrics common/ipc common/pubsub common/feed common/quota \
-    common/worker common/tls config supervisor storaged/apply storaged \
+    common/health common/worker common/tls config supervisor storaged/apply storaged \
     storaged/inspect storaged/backup storaged/archive storaged/service \
     frontend frontend/write_client frontend/access frontend/core frontend/protocol frontend/client \
     frontend/client/library frontend/status frontend/kvctl/s3 \

@@ -260,8 +260,8 @@ supervisor:
   # How long workers may take to stop before they are killed.
   stop_timeout: 20s
   # Time without a heartbeat after which a worker is considered stuck and is
-  # killed. During a long batch, storaged sends heartbeats as long as it makes
-  # progress.
+  # killed. During a long start or batch, a worker sends heartbeats as long as
+  # it makes progress.
   heartbeat_timeout: 30s
   # Delay before a worker's second restart, doubled for each further one. The
   # first restart is immediate.

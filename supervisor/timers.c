@@ -40,6 +40,7 @@ run_child_timer(struct supervisor *supervisor, struct child *child,
 			child->due_ms = due_ms = UINT64_MAX;
 		}
 		break;
+	case CHILD_STARTING: /* sends heartbeats as it progresses, or waits */
 	case CHILD_READY:
 		due_ms = child->heard_ms + silence_ms;
 		if (now_ms >= due_ms) {
@@ -51,7 +52,6 @@ run_child_timer(struct supervisor *supervisor, struct child *child,
 			due_ms = UINT64_MAX;
 		}
 		break;
-	case CHILD_STARTING: /* recovery takes the time it takes */
 	case CHILD_STOPPED:
 		break;
 	}

@@ -15,6 +15,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/sync_point.h"
 #include "common/os/bus_guard.h"
 #include "common/os/file_copy.h"
 #include "common/os/path.h"
@@ -302,6 +303,7 @@ file_write_out(struct file *file, uint64_t offset, uint64_t size_bytes)
 enum status
 file_sync(struct file *file, struct error *err)
 {
+	sync_point("file_sync");
 	if (file->fs->fdatasync(file->fs, file->fd) != 0) {
 		error_set_errno(err, errno, "sync %s", file->path);
 		return err->code = STATUS_UNSYNCED;

@@ -9,9 +9,12 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "common/os/progress.h"
+
 static int
 real_open(struct file_system *fs, const char *path, int flags, mode_t mode)
 {
+	progress_report_io();
 	return open(path, flags | O_CLOEXEC, mode);
 }
 
@@ -25,6 +28,7 @@ static ssize_t
 real_pread(
     struct file_system *fs, int fd, void *bytes, size_t size, off_t offset)
 {
+	progress_report_io();
 	return pread(fd, bytes, size, offset);
 }
 
@@ -32,6 +36,7 @@ static ssize_t
 real_pwrite(struct file_system *fs, int fd, const void *bytes, size_t size,
     off_t offset)
 {
+	progress_report_io();
 	return pwrite(fd, bytes, size, offset);
 }
 
@@ -39,6 +44,7 @@ static ssize_t
 real_mapped_write(struct file_system *fs, int fd, void *mapping,
     const void *bytes, size_t size, off_t offset)
 {
+	progress_report_io();
 	memcpy((uint8_t *)mapping + offset, bytes, size);
 	return (ssize_t)size;
 }
@@ -52,6 +58,7 @@ real_write_out(struct file_system *fs, int fd, off_t offset, off_t size)
 static int
 real_fdatasync(struct file_system *fs, int fd)
 {
+	progress_report_io();
 	return fdatasync(fd);
 }
 
@@ -69,6 +76,7 @@ real_fsync(struct file_system *fs, int fd)
 static int
 real_ftruncate(struct file_system *fs, int fd, off_t size)
 {
+	progress_report_io();
 	return ftruncate(fd, size);
 }
 
@@ -100,12 +108,14 @@ real_rename(struct file_system *fs, const char *from, const char *to)
 static int
 real_link(struct file_system *fs, const char *from, const char *to)
 {
+	progress_report_io();
 	return link(from, to);
 }
 
 static int
 real_unlink(struct file_system *fs, const char *path)
 {
+	progress_report_io();
 	return unlink(path);
 }
 

@@ -2,4 +2,4 @@ $(call library,common/os,archive_state.c bus_guard.c clock.c descriptor_passing.
     memory_file.c owner.c owner_files.c pages.c path.c process_rank.c processors.c progress.c random.c read_right.c small_file.c \
     syscall_filter.c time_note.c usable_memory.c,common/base,)
 $(call unit_tests,common/os,test_archive_state test_bus_guard test_file test_file_tree \
-    test_host test_owner_files test_processors test_usable_memory)
+    test_host test_owner_files test_processors test_progress test_usable_memory)

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -21,6 +22,7 @@
 #include "common/base/version.h"
 #include "common/base/spill.h"
 #include "common/handover/handover_channel.h"
+#include "common/health/health_page.h"
 #include "common/log/log.h"
 #include "common/log/streams.h"
 #include "common/loop/loop.h"
@@ -65,10 +67,13 @@ struct worker {
 	struct loop_watch *control;
 	struct loop_signal *term;
 	struct loop_timer *heartbeat;
-	uint64_t heartbeat_due_ms; /* for when the loop does not turn */
+	/* For when the loop does not turn. Any thread may use these two. */
+	_Atomic uint64_t heartbeat_due_ms;
+	_Atomic uint64_t heartbeat_ms;
+	struct health_page *health_page;
 	struct loop_timer *prefault;
 	struct loop_timer *stop_limit;
-	enum worker_state state;
+	_Atomic enum worker_state state;
 	bool shows_metrics; /* or has tried to */
 	uint64_t announced_ms; /* when STOP_SOON arrived; 0: it has not */
 	struct handover_end successor;
@@ -88,6 +93,10 @@ worker_move(struct worker *worker, enum worker_state to)
 	/* Every move goes forward. */
 	CHECK(to > worker->state);
 	worker->state = to;
+	/* From now on, a background thread must not hide a loop that hangs. */
+	progress_count_io(false);
+	if (to >= WORKER_STOPPING)
+		health_page_note_stop(worker->health_page);
 }
 
 static void
@@ -259,6 +268,10 @@ worker_open(struct worker *worker, struct error *err)
 	    find_log_level(worker->settings));
 	accepted_files_open(worker->settings);
 	metrics_show(worker);
+	if (settings_has(worker->settings, "runtime_dir"))
+		worker->health_page = health_page_open(
+		    settings_string(worker->settings, "runtime_dir"),
+		    settings_string(worker->settings, "name"));
 	worker->loop = loop_create();
 	worker->control =
 	    loop_watch_create(worker->loop, CONTROL_FD, on_control, worker);
@@ -272,6 +285,7 @@ worker_open(struct worker *worker, struct error *err)
 	    loop_timer_create(worker->loop, on_stop_overdue, worker);
 	on_heartbeat(worker);
 	progress_listen(on_progress, worker);
+	progress_count_io(true);
 	if (sandbox_is_for_start(worker->settings)) {
 		/* These workers may write to the data directory. */
 		spill_enable(settings_string(worker->settings, "data_dir"),
@@ -287,7 +301,9 @@ worker_close(struct worker *worker)
 	if (worker->loop != NULL)
 		worker->job->on_close(worker->context);
 	handover_end_close(&worker->successor);
+	progress_count_io(false);
 	progress_listen(NULL, NULL);
+	health_page_close(worker->health_page);
 	loop_watch_close(worker->control);
 	loop_signal_close(worker->term);
 	loop_timer_close(worker->heartbeat);
@@ -332,6 +348,12 @@ const struct settings *
 worker_settings(struct worker *worker)
 {
 	return worker->settings;
+}
+
+struct health_page *
+worker_health_page(struct worker *worker)
+{
+	return worker->health_page;
 }
 
 bool
@@ -444,10 +466,13 @@ worker_fail(struct worker *worker, const struct error *err)
 }
 
 static void
-schedule_heartbeat(struct worker *worker)
+note_heartbeat(struct worker *worker)
 {
-	worker->heartbeat_due_ms = clock_monotonic_ms(&clock_system) +
-	    settings_u64(worker->settings, "heartbeat_ms");
+	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+
+	worker->heartbeat_due_ms = now_ms + worker->heartbeat_ms;
+	if (worker->state < WORKER_STOPPING)
+		health_page_note_progress(worker->health_page, now_ms);
 }
 
 /* May run in a signal handler, so it neither allocates nor logs. */
@@ -459,7 +484,7 @@ on_progress(void *context)
 	if (clock_monotonic_ms(&clock_system) < worker->heartbeat_due_ms)
 		return;
 	control_message_try_send(CONTROL_FD, CONTROL_HEARTBEAT);
-	schedule_heartbeat(worker);
+	note_heartbeat(worker);
 }
 
 static void
@@ -472,9 +497,9 @@ on_heartbeat(void *context)
 	metrics_show(worker);
 	accepted_files_report();
 	send_heartbeat(worker);
-	schedule_heartbeat(worker);
-	loop_timer_start(
-	    worker->heartbeat, settings_u64(worker->settings, "heartbeat_ms"));
+	worker->heartbeat_ms = settings_u64(worker->settings, "heartbeat_ms");
+	note_heartbeat(worker);
+	loop_timer_start(worker->heartbeat, worker->heartbeat_ms);
 }
 
 static void

@@ -26,6 +26,7 @@
 
 struct connection_counts;
 struct handover_end;
+struct health_page;
 struct loop;
 struct settings;
 struct worker;
@@ -79,6 +80,9 @@ int worker_main(const struct worker_job *job, void *context);
 
 struct loop *worker_loop(struct worker *worker);
 const struct settings *worker_settings(struct worker *worker);
+
+/* Borrowed; may be NULL. The worker notes its heartbeats in it. */
+struct health_page *worker_health_page(struct worker *worker);
 
 /* Returns true if the previous process may pass its connections on. */
 bool worker_awaits_handover(const struct worker *worker);

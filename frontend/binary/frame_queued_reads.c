@@ -109,5 +109,6 @@ frame_queued_run(struct session *session, const struct queued_read *read)
 	}
 	status = buffer_slice(read->out).data[mark + FRAME_CODE_OFFSET];
 	if (status != FRAME_STATUS_OK && status != FRAME_STATUS_NOT_FOUND)
-		tally_error(tcp_take_reason(tcp), METRIC_PROTOCOL_BINARY);
+		tally_error(&tcp->front->tally, tcp_take_reason(tcp),
+		    METRIC_PROTOCOL_BINARY);
 }

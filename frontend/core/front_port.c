@@ -599,8 +599,11 @@ refresh_reader(struct front *front)
 {
 	uint64_t suppressed;
 	struct error err;
+	bool has_view =
+	    view_reader_idle_refresh(front->reader, &err) == STATUS_OK;
 
-	if (view_reader_idle_refresh(front->reader, &err) == STATUS_OK)
+	request_monitor_sample(front, has_view);
+	if (has_view)
 		front_shard_update(front);
 	else if (log_limiter_pass(&front->refresh_log, loop_now_ms(front->loop),
 		     &suppressed))

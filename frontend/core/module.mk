@@ -40,10 +40,11 @@ $(call library,frontend/core,\
     watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_cursor.c \
     watch/watch_handover.c \
     worker/client_limits.c worker/cpu_time.c worker/front.c worker/front_shard.c \
-    worker/memory_quota.c worker/own_nodes.c worker/periodic_job.c worker/tally.c,\
+    worker/memory_quota.c worker/own_nodes.c worker/periodic_job.c \
+    worker/request_monitor.c worker/tally.c,\
     common/base common/log common/codec common/types common/command common/shard common/os\
     common/lsm/table common/lsm/view common/metrics common/handover common/loop common/net common/tls common/worker\
-    common/ipc common/pubsub common/feed common/quota common/executor frontend/write_client frontend/protocol\
+    common/ipc common/pubsub common/feed common/quota common/health common/executor frontend/write_client frontend/protocol\
     frontend/access,)
 $(call unit_tests,frontend/core,\
     auth/test_guesses auth/test_hash_permits auth/test_passwords collector/test_sweep_schedule \

@@ -138,7 +138,8 @@ prepare(struct kvctl *kvctl)
 static bool
 is_local_by_default(const struct verb *verb)
 {
-	return verb->run == kvctl_status || verb->run == kvctl_cluster_status ||
+	return verb->run == kvctl_status || verb->run == kvctl_doctor ||
+	    verb->run == kvctl_cluster_status ||
 	    verb->run == kvctl_worker_list || verb->run == kvctl_index_list;
 }
 

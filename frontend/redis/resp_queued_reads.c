@@ -187,7 +187,8 @@ resp_queued_run(struct session *session, const struct queued_read *read)
 	if (resp_count_error(server, &server->stats.rows[header.row],
 		ROW_FAILED, read->out, mark)) {
 		(void)shard_route_complete(session->front, read->out, mark);
-		tally_error(tcp_take_reason(resp->tcp), METRIC_PROTOCOL_RESP);
+		tally_error(&resp->tcp->front->tally,
+		    tcp_take_reason(resp->tcp), METRIC_PROTOCOL_RESP);
 	}
 }
 

@@ -1,2 +1,2 @@
 $(call library,frontend/status,cluster_voters.c node_facts.c,\
-    common/base common/codec common/os common/store common/ipc,-ljansson)
+    common/base common/codec common/os common/store common/health common/ipc,-ljansson)

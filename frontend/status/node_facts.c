@@ -1,12 +1,13 @@
 #include "frontend/status/node_facts.h"
 
 #include "common/codec/json_field.h"
+#include "common/health/health_survey.h"
 #include "common/ipc/index_status.h"
 #include "common/os/clock.h"
 #include "common/store/backup_status.h"
 #include "frontend/status/cluster_voters.h"
 
-/* How writes are taken; all but the last two are words of `storaged`. */
+/* How writes are taken; the first five are words of `storaged`. */
 static const struct write_state {
 	const char *word;
 	const char *text;
@@ -23,6 +24,8 @@ static const struct write_state {
     {"down", "NOT TAKEN: storaged is recovering or stopping", false},
     {"silent", "NOT TAKEN: storaged does not respond", false},
     {"no_quorum", "NOT TAKEN by the cluster: see kvctl cluster status", false},
+    {"crash_loop", "NOT TAKEN: storaged keeps dying at one batch", false},
+    {"failing", "NOT TAKEN: they stall or fail in the node", false},
 };
 
 /* Returns NULL for an unknown word. */
@@ -95,15 +98,65 @@ read_index_report(const json_t *facts, const char *name, struct buffer *out)
 		name, out);
 }
 
+static void
+survey_workers(const json_t *server, struct health_survey *survey)
+{
+	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	const json_t *worker;
+	size_t i;
+
+	json_array_foreach(json_object_get(server, "workers"), i, worker)
+	{
+		const char *name = field_text(worker, "name");
+		struct health_record record;
+
+		/* After a rollback, a page may be that of another release. */
+		if (health_page_read(
+			field_text(server, "runtime_dir"), name, &record) &&
+		    record.pid == (uint64_t)field_number(worker, "pid"))
+			health_survey_add(survey, name, &record, now_ms);
+	}
+}
+
+static void
+add_requests(json_t *facts, const struct health_survey *survey)
+{
+	json_t *requests = json_object();
+
+	for (enum health_class i = 0; i < HEALTH_CLASSES; i++) {
+		struct health_finding finding = health_survey_find(survey, i);
+
+		if (finding.trouble != HEALTH_OK)
+			json_object_set_new(requests, health_class_name(i),
+			    json_string(finding.text));
+	}
+	json_object_set_new(facts, "requests", requests);
+}
+
+/* The node does not wait for its indexer's first start, which may be slow. */
+static bool
+has_died(const json_t *indexer)
+{
+	return !field_is(indexer, "state", "ready") &&
+	    !field_is(indexer, "last_exit", "");
+}
+
 void
 node_facts_add_files(json_t *facts)
 {
+	const json_t *indexer = find_worker(facts, "indexer");
+	struct health_survey survey = {0};
 	struct buffer text = {0};
 
 	add_backups(facts);
-	if (find_worker(facts, "indexer") == NULL)
+	survey_workers(json_object_get(facts, "server"), &survey);
+	add_requests(facts, &survey);
+	if (indexer == NULL)
 		return;
-	if (!read_index_report(facts, INDEX_STATUS_PROBLEM, &text))
+	if (survey.indexer_hangs || has_died(indexer))
+		json_object_set_new(facts, "indexer_failed", json_true());
+	if (survey.indexer_hangs ||
+	    !read_index_report(facts, INDEX_STATUS_PROBLEM, &text))
 		buffer_printf(&text, INDEX_STATUS_UNKNOWN);
 	json_object_set_new(facts, "index_problem",
 	    json_stringn(text.end > 0 ? (char *)text.data : "", text.end));
@@ -154,6 +207,7 @@ void
 node_facts_judge(json_t *facts)
 {
 	const json_t *cluster = json_object_get(facts, "cluster");
+	const json_t *requests = json_object_get(facts, "requests");
 	const struct write_state *writes = find_store_state(facts);
 	const char *state =
 	    field_text(json_object_get(facts, "server"), "state");
@@ -162,15 +216,22 @@ node_facts_judge(json_t *facts)
 	    (node_facts_need_cluster(facts) &&
 		(cluster == NULL || !cluster_takes_writes(cluster))))
 		writes = find_write_state("no_quorum");
+	/* In a crash loop, a member is ready until it reaches the batch. */
+	if (writes == NULL || writes->are_taken) {
+		if (!field_is(facts, "crash_loop", ""))
+			writes = find_write_state("crash_loop");
+		else if (!field_is(requests, "writes", ""))
+			writes = find_write_state("failing");
+	}
 	/* Without its workers, it is not known whether it has a cluster. */
 	if (state[0] == '\0')
 		state = "unknown";
 	else if (writes != NULL)
 		json_object_set_new(facts, "writes", json_string(writes->word));
-	/* In a crash loop, a member is ready until it reaches the batch. */
 	if (strcmp(state, "ready") == 0 &&
 	    (node_facts_refuse_writes(facts) ||
-		!field_is(facts, "crash_loop", "")))
+		json_object_size(requests) > 0 ||
+		field_is_true(facts, "indexer_failed")))
 		state = "degraded";
 	json_object_set_new(facts, "state", json_string(state));
 }

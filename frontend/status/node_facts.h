@@ -12,6 +12,9 @@
  *   backup_targets  an array (common/store/backup_status.h)
  *   archive         complete_s, uploaded, checked_s, trouble
  *   index_problem   a sentence, or "" if all indexes can answer
+ *   indexer_failed  true if the indexer has died or hangs
+ *   requests        a sentence for each of `reads`, `writes` and `scripts`
+ *                   that stall or fail (common/health)
  *   indexes         an array (frontend/workers/indexer/index_report.h)
  *   writes          how the node takes writes, such as "taken" or "no_quorum"
  *   state           "ready", "degraded", "starting", "stopping" or "unknown"
@@ -31,7 +34,10 @@
 /* Needs `server`. */
 bool node_facts_has_worker(const json_t *facts, const char *role);
 
-/* Adds `backup_targets`, `archive` and `index_problem`. Needs `server`. */
+/*
+ * Adds `backup_targets`, `archive`, `requests`, `index_problem` and
+ * `indexer_failed`. Needs `server`.
+ */
 void node_facts_add_files(json_t *facts);
 
 /* Adds `indexes`, unless the indexer is down or silent. Needs `server`. */
@@ -40,7 +46,10 @@ void node_facts_add_indexes(json_t *facts);
 /* Returns true if `writes` depends on `cluster`. Needs `server` and `store`. */
 bool node_facts_need_cluster(const json_t *facts);
 
-/* Adds `writes` and `state`. A node that refuses writes is not ready. */
+/*
+ * Adds `writes` and `state`. A node is not ready if it refuses writes, if
+ * requests stall or fail, or if its indexer has failed.
+ */
 void node_facts_judge(json_t *facts);
 
 /* The following need node_facts_judge(). Their strings are borrowed. */

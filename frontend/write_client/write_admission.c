@@ -61,6 +61,13 @@ write_client_is_idle(const struct write_client *client)
 }
 
 bool
+write_client_is_pending(const struct write_client *client, uint64_t *progress)
+{
+	*progress = client->decision_count;
+	return !TAILQ_EMPTY(&client->queue);
+}
+
+bool
 write_client_admit_step(struct write_client *client)
 {
 	if (write_client_has_room(client))

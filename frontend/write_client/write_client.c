@@ -754,8 +754,7 @@ on_reply(void *context, enum status status, struct slice payload)
 	const struct write_batch *next;
 	uint64_t now_ns = clock_monotonic_ns(&clock_system);
 
-	if (status == STATUS_OK)
-		client_note_applied(client, now_ns);
+	client_note_reply(client, status, now_ns);
 	if (client->state == CLIENT_JOINING) {
 		on_registration_reply(client, status, payload);
 		return;

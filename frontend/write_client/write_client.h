@@ -176,6 +176,13 @@ bool write_client_is_open(const struct write_client *client);
 /* No result is due, nor of its sibling. */
 bool write_client_is_idle(const struct write_client *client);
 
+/*
+ * Returns true if a batch awaits the store, even one that has timed out.
+ * *progress changes whenever the store applies a batch, or finally refuses one.
+ */
+bool
+write_client_is_pending(const struct write_client *client, uint64_t *progress);
+
 /* Results that are due do not come any more. NULL is allowed. */
 void write_client_close(struct write_client *client);
 

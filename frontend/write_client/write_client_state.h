@@ -62,6 +62,7 @@ struct write_client {
 	uint64_t next_number; /* of the next batch that is sent */
 	uint32_t last_place; /* of the newest batch in the queue */
 	uint64_t answered_sequence;
+	uint64_t decision_count; /* messages that the store has decided on */
 	uint64_t away_since_ms;
 	bool has_lost_sink; /* at any time */
 	struct error refusal; /* why it holds; OK after an answer */
@@ -70,9 +71,10 @@ struct write_client {
 /* Returns true if a batch of this client, not of its sibling, is unreported. */
 bool client_owes_results(const struct write_client *client);
 
-/* Call when a message is sent, and when the sink has applied it. */
+/* Call when a message is sent, and when the sink has replied to it. */
 void
 client_note_sent(struct write_client *client, size_t size, uint64_t now_ns);
-void client_note_applied(struct write_client *client, uint64_t now_ns);
+void client_note_reply(
+    struct write_client *client, enum status status, uint64_t now_ns);
 
 #endif

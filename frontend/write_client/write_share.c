@@ -17,11 +17,16 @@ client_note_sent(struct write_client *client, size_t size, uint64_t now_ns)
 
 /* The estimate rises slowly, since a batch may have waited for other work. */
 void
-client_note_applied(struct write_client *client, uint64_t now_ns)
+client_note_reply(
+    struct write_client *client, enum status status, uint64_t now_ns)
 {
 	uint64_t took_ns = now_ns - client->small_sent_ns;
 
-	if (client->small_sent_ns == 0)
+	/* With any other status the batch waits on, or has timed out. */
+	client->decision_count += status == STATUS_OK ||
+	    status == STATUS_NO_SPACE || status == STATUS_CORRUPT ||
+	    status == STATUS_IO || status == STATUS_VERSION;
+	if (status != STATUS_OK || client->small_sent_ns == 0)
 		return;
 	client->commit_ns = client->commit_ns == 0
 	    ? took_ns

@@ -6,6 +6,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
+#include "common/base/sync_point.h"
 #include "common/codec/checksum.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
@@ -499,6 +500,8 @@ commit_replay(void *context, uint64_t first_sequence, uint64_t count,
 	struct apply_result result;
 	struct batch batch;
 
+	sync_point("replay");
+	progress_report_now();
 	if (apply_decode_record(first_sequence, count, record,
 		commit->point.sequence, &batch, err) != STATUS_OK)
 		return err->code;

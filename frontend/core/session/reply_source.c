@@ -121,7 +121,8 @@ abort_reply(struct reply_source *source, const struct error *err)
 	struct front *front = session->front;
 	uint64_t suppressed;
 
-	tally_error(tally_reason(err->code), session->protocol->metric);
+	tally_error(
+	    &front->tally, tally_reason(err->code), session->protocol->metric);
 	if (log_limiter_pass(
 		&front->abort_log, loop_now_ms(front->loop), &suppressed))
 		log_event(LOG_WARN, "reply_aborted",

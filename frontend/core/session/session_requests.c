@@ -155,6 +155,7 @@ not_seen(struct session *session, struct request *request,
 {
 	if (verdict == READ_WAITS)
 		return session_hold(session, SESSION_WAITING);
+	session->front->tally.reads.failures++;
 	session->protocol->fail(session, request, err);
 	return answered(session, request, ANSWER_REPLIED);
 }
@@ -325,6 +326,7 @@ not_admitted(struct session *session, struct request *request,
 	/* There is no result to pause for. */
 	if (request->is_pause)
 		request->is_last = request->is_pause = false;
+	tally_failed_write(&session->front->tally, err->code);
 	session->protocol->fail(session, request, err);
 	return answered(session, request, ANSWER_REPLIED);
 }
@@ -433,6 +435,7 @@ run_write(struct session *session, struct request *request)
 
 		if (UNLIKELY(write_client_begin(front->write_client,
 				 &request->batch, &err) != STATUS_OK)) {
+			tally_failed_write(&front->tally, err.code);
 			session->protocol->fail(session, request, &err);
 			return answered(session, request, ANSWER_REPLIED);
 		}
@@ -481,7 +484,8 @@ answered(struct session *session, struct request *request, enum answer answer)
 	if (UNLIKELY(front->trace != NULL))
 		trace_answered(session, request);
 	if (UNLIKELY(request->is_error))
-		tally_error(request->reason, session->protocol->metric);
+		tally_error(
+		    &front->tally, request->reason, session->protocol->metric);
 	goes_on = taken(session, request);
 	session_unclaim(session);
 	return goes_on;
@@ -570,7 +574,8 @@ admit(struct session *session)
 		error_set(&err, STATUS_INVALID, "%s", refusal);
 	else if (!session_is_surplus(session, &err))
 		return true;
-	tally_error(tally_reason(err.code), session->protocol->metric);
+	tally_error(&session->front->tally, tally_reason(err.code),
+	    session->protocol->metric);
 	return turn_away(session, err.code, err.text);
 }
 

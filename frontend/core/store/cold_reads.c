@@ -31,6 +31,7 @@ struct cold_reads {
 	struct executor *executor; /* NULL until something is cold */
 	struct loop_watch *watch;
 	struct group *running[COLD_THREADS]; /* NULL: that thread is free */
+	uint64_t done_count; /* of groups */
 };
 
 static void begin(void *context);
@@ -119,6 +120,7 @@ group_done(struct executor_job *job)
 	struct cold_wait *wait;
 
 	cold->running[group->thread] = NULL;
+	cold->done_count++;
 	while ((wait = LIST_FIRST(&group->waits)) != NULL) {
 		cold_reads_release(wait);
 		/*
@@ -172,6 +174,16 @@ bool
 cold_reads_miss(const struct cold_reads *cold)
 {
 	return cold != NULL && cold->misses.is_new;
+}
+
+bool
+cold_reads_are_pending(const struct cold_reads *cold, uint64_t *progress)
+{
+	*progress = cold->done_count;
+	for (unsigned i = 0; i < COLD_THREADS; i++)
+		if (cold->running[i] != NULL)
+			return true;
+	return false;
 }
 
 void

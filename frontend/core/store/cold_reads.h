@@ -75,6 +75,9 @@ bool cold_reads_miss(const struct cold_reads *cold);
 bool cold_reads_await(
     struct cold_reads *cold, struct cold_wait *wait, uint64_t place);
 
+/* Returns true if pages are being read. *progress changes when some are. */
+bool cold_reads_are_pending(const struct cold_reads *cold, uint64_t *progress);
+
 /* Discards the recorded misses: the request finished without those pages. */
 void cold_reads_pass(struct cold_reads *cold);
 

@@ -31,6 +31,7 @@ struct reads {
 	struct gather gather;
 	struct loop_timer *gathered; /* the next question has waited enough */
 	uint64_t last_number;
+	uint64_t grant_count; /* of permits that had to wait */
 	/* The question under way is for those up to this number; 0: none is. */
 	uint64_t asked_number;
 };
@@ -44,6 +45,7 @@ settle(struct reads *reads, struct read_permit *permit, enum status status,
 {
 	TAILQ_REMOVE(&reads->waiting, permit, link);
 	reads->waiting_count--;
+	reads->grant_count += status == STATUS_OK;
 	permit->state = status == STATUS_OK ? READ_GRANTED : READ_REFUSED;
 	permit->refusal = status;
 	permit->index = index;
@@ -348,6 +350,13 @@ reads_judge(struct reads *reads, struct read_permit *permit,
 	if (permit->state == READ_ASKED)
 		return READ_WAITS;
 	return permit->state == READ_GRANTED ? READ_GOES : refuse(permit, err);
+}
+
+bool
+reads_are_pending(const struct reads *reads, uint64_t *progress)
+{
+	*progress = reads->grant_count;
+	return reads->waiting_count > 0;
 }
 
 bool

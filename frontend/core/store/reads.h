@@ -95,6 +95,9 @@ enum read_verdict reads_judge(struct reads *reads, struct read_permit *permit,
 enum consistency
 reads_resolve(const struct reads *reads, enum consistency consistency);
 
+/* Returns true if a read waits. *progress changes whenever one is permitted. */
+bool reads_are_pending(const struct reads *reads, uint64_t *progress);
+
 /* Whether this node leads, as far as it is known here. */
 bool reads_leads(struct reads *reads);
 

@@ -31,6 +31,7 @@
 #include "frontend/core/worker/client_limits.h"
 #include "frontend/core/worker/memory_quota.h"
 #include "frontend/core/worker/pause_page.h"
+#include "frontend/core/worker/request_monitor.h"
 #include "frontend/core/worker/tally.h"
 
 struct access_log;
@@ -287,6 +288,7 @@ struct front {
 	struct refusals *refusals;
 	struct client_limits client_limits;
 	struct usage_reader usage;
+	struct request_monitor monitor;
 };
 
 /* Counts a client that blocks (1) or resumes (-1), for INFO and the metrics. */

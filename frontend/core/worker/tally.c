@@ -47,6 +47,7 @@ tally_flush_results(void *context)
 	count(
 	    tally->operation, tally->protocol, elapsed_ns, tally->result_count);
 	tally->total += tally->result_count;
+	tally->writes.requests += tally->result_count;
 	tally->result_count = 0;
 	/* Some writes return the old value. */
 	lookups_tell(tally, tally->protocol);
@@ -83,6 +84,9 @@ tally_flush(
 		if (i < METRIC_OPERATION_COUNT)
 			count((enum metric_operation)i, protocol, elapsed_ns,
 			    answered);
+		/* A PING does not show that the store can be read. */
+		if (i < METRIC_OPERATION_COUNT && i != METRIC_OPERATION_OTHER)
+			tally->reads.requests += answered;
 		tally->answered_count -= answered;
 		tally->answered[i] = 0;
 	}
@@ -92,17 +96,40 @@ tally_flush(
 }
 
 static void
-count_failure(enum metric_protocol protocol, const struct write_result *result)
+count_error(enum metric_reason reason, enum metric_protocol protocol)
+{
+	metrics_add(METRIC_OPERATION_ERRORS, reason, protocol, 1);
+}
+
+/* The other statuses are those of a limit, a move, or a client's mistake. */
+static void
+count_write_failure(struct tally *tally, enum status status)
+{
+	enum metric_reason reason = tally_reason(status);
+
+	tally->writes.no_space += status == STATUS_NO_SPACE;
+	tally->writes.failures += status == STATUS_NO_SPACE ||
+	    reason == METRIC_REASON_UNAVAILABLE ||
+	    reason == METRIC_REASON_UNKNOWN || reason == METRIC_REASON_CORRUPT;
+}
+
+static void
+count_failure(struct tally *tally, enum metric_protocol protocol,
+    const struct pending_write *write, const struct write_result *result)
 {
 	if (UNLIKELY(result->outcome != WRITE_EVALUATED)) {
 		/* A redirect is not an error. */
 		if (result->status != STATUS_MOVED)
-			tally_error(tally_reason(result->status), protocol);
+			count_error(tally_reason(result->status), protocol);
+		/* A script also times out because of other clients' scripts. */
+		if (!write->is_submitted || result->status == STATUS_NO_SPACE ||
+		    result->status == STATUS_CORRUPT)
+			count_write_failure(tally, result->status);
 	} else if (UNLIKELY(result->worst == GROUP_TOO_LARGE)) {
-		tally_error(METRIC_REASON_TOO_LARGE, protocol);
+		count_error(METRIC_REASON_TOO_LARGE, protocol);
 	} else if (UNLIKELY(result->worst > GROUP_CONDITION_FAILED)) {
 		/* A condition that does not hold is an answer like others. */
-		tally_error(METRIC_REASON_INVALID, protocol);
+		count_error(METRIC_REASON_INVALID, protocol);
 	}
 }
 
@@ -110,7 +137,7 @@ void
 tally_result(struct tally *tally, enum metric_protocol protocol,
     const struct pending_write *write, const struct write_result *result)
 {
-	count_failure(protocol, result);
+	count_failure(tally, protocol, write, result);
 	if (tally->result_count > 0 &&
 	    (tally->arrived_ns != write->arrived_ns ||
 		tally->operation != write->operation ||
@@ -125,9 +152,18 @@ tally_result(struct tally *tally, enum metric_protocol protocol,
 }
 
 void
-tally_error(enum metric_reason reason, enum metric_protocol protocol)
+tally_error(struct tally *tally, enum metric_reason reason,
+    enum metric_protocol protocol)
 {
-	metrics_add(METRIC_OPERATION_ERRORS, reason, protocol, 1);
+	count_error(reason, protocol);
+	tally->reads.failures += reason == METRIC_REASON_CORRUPT;
+}
+
+void
+tally_failed_write(struct tally *tally, enum status status)
+{
+	tally->writes.requests++;
+	count_write_failure(tally, status);
 }
 
 enum metric_reason

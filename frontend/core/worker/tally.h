@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
+#include "common/health/health_window.h"
 #include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
 #include "frontend/core/store/lookups.h"
@@ -34,6 +35,9 @@ struct tally {
 	void (*on_turn)(void *context, uint64_t elapsed_ns);
 	void *context;
 	struct lookups lookups;
+	/* For request_monitor.h. */
+	struct health_counts reads;
+	struct health_counts writes;
 };
 
 void tally_init(struct tally *tally, struct loop *loop);
@@ -61,7 +65,14 @@ void tally_result(struct tally *tally, enum metric_protocol protocol,
 void tally_flush_results(void *context);
 
 /* Counts one operation that was answered with an error. */
-void tally_error(enum metric_reason reason, enum metric_protocol protocol);
+void tally_error(struct tally *tally, enum metric_reason reason,
+    enum metric_protocol protocol);
+
+/*
+ * Counts a write that the frontend has refused with `status`, or a script that
+ * could not run, for request_monitor.h.
+ */
+void tally_failed_write(struct tally *tally, enum status status);
 
 /* The reason under which a failure is counted. */
 enum metric_reason tally_reason(enum status status);

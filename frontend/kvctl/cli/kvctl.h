@@ -110,10 +110,10 @@ void kvctl_catch_signals(void);
 bool kvctl_is_interrupted(void);
 
 /*
- * Why the node takes no writes, "" if it does; adds to its `status` what
- * storaged says of the store. Borrowed.
+ * Why the node takes no writes, "" if it does. Borrowed. Extends `server` by
+ * the other facts (frontend/status/node_facts.h), as kvctl status prints it.
  */
-const char *kvctl_node_trouble(const struct kvctl *kvctl, json_t *status);
+const char *kvctl_node_trouble(json_t *facts);
 
 /* Describes the irreversible step of an upgrade, or returns NULL. */
 const char *kvctl_irreversible_step(const struct kvctl *kvctl);

@@ -25,11 +25,14 @@
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/connect/crash_report.h"
+#include "frontend/kvctl/connect/remote_facts.h"
 #include "frontend/kvctl/db/unfinished_import.h"
 #include "frontend/kvctl/node/backup_claim.h"
+#include "frontend/kvctl/node/facts_source.h"
 #include "frontend/kvctl/node/refused_files.h"
 #include "frontend/kvctl/s3/s3_client.h"
 #include "frontend/kvctl/shard/local_shard.h"
+#include "frontend/status/node_facts.h"
 
 #define TEXT_BYTES_MAX 400
 
@@ -286,22 +289,26 @@ look_at_backup_targets(struct doctor *doctor, const json_t *targets)
 		    "backups, run: kvctl backup forget TARGET");
 }
 
+/* Checks what a node also reports through its port. */
 static void
-look_at_node(struct doctor *doctor, const struct kvctl *kvctl, json_t *answer)
+look_at_facts(struct doctor *doctor, json_t *facts)
 {
-	const char *trouble = kvctl_node_trouble(kvctl, answer);
+	const char *trouble = kvctl_node_trouble(facts);
+	const json_t *answer = json_object_get(facts, "server");
 	const json_t *store = json_object_get(answer, "store");
 	const json_t *scrub = json_object_get(store, "scrub");
 	const char *archive =
 	    field_text(json_object_get(answer, "archive"), "trouble");
-	const json_t *worker;
-	size_t i;
+	const json_t *finding;
+	const char *class;
 
 	if (trouble[0] != '\0')
 		add(doctor->faults, "writes: %s", trouble);
 	else if (!field_is(answer, "state", "ready"))
 		add(doctor->faults, "the node is %s: see kvctl status",
 		    field_text(answer, "state"));
+	json_object_foreach(json_object_get(facts, "requests"), class, finding)
+	    add(doctor->faults, "%s: %s", class, json_string_value(finding));
 	json_array_extend(doctor->faults, json_object_get(answer, "warnings"));
 	refused_files_add_notes(answer, doctor->notes);
 	if (!field_is(answer, "quorum_warning", ""))
@@ -315,9 +322,24 @@ look_at_node(struct doctor *doctor, const struct kvctl *kvctl, json_t *answer)
 		add(doctor->faults, "archive: %s", archive);
 	look_at_backup_targets(
 	    doctor, json_object_get(answer, "backup_targets"));
+}
+
+static void
+look_at_node(struct doctor *doctor, const struct kvctl *kvctl, json_t *answer)
+{
+	json_t *facts = json_pack("{s:O}", "server", answer);
+	const json_t *worker;
+	bool serves;
+	size_t i;
+
+	facts_source_complete(kvctl, facts);
+	look_at_facts(doctor, facts);
+	serves = !node_facts_refuse_writes(facts) &&
+	    json_object_size(json_object_get(facts, "requests")) == 0;
+	json_decref(facts);
 	local_shard_examine(kvctl, doctor->faults, doctor->notes);
-	/* Its read needs a leader. */
-	if (trouble[0] == '\0')
+	/* Its read needs a leader, and a frontend that responds. */
+	if (serves)
 		unfinished_import_examine(kvctl, doctor->notes);
 	look_at_folder(doctor, field_text(answer, "data_dir"));
 	look_at(doctor, "server", "", (pid_t)field_number(answer, "pid"));
@@ -404,7 +426,7 @@ print_processes(const json_t *processes)
 }
 
 static void
-print(const struct doctor *doctor, bool is_running)
+print_host(const struct doctor *doctor)
 {
 	printf("kernel  seccomp: %s; Landlock: ",
 	    doctor->has_filters ? "yes" : "no");
@@ -412,12 +434,77 @@ print(const struct doctor *doctor, bool is_running)
 		printf("no\n\n");
 	else
 		printf("version %u\n\n", doctor->landlock_version);
-	if (is_running)
+	if (json_array_size(doctor->processes) > 0)
 		print_processes(doctor->processes);
+}
+
+static void
+print(const struct doctor *doctor, const struct kvctl *kvctl)
+{
+	bool is_local = !remote_facts_are_wanted(kvctl);
+	bool is_well = json_array_size(doctor->faults) == 0;
+
+	if (kvctl->is_json) {
+		json_t *kernel = !is_local
+		    ? NULL
+		    : json_pack("{s:b, s:i}", "seccomp", doctor->has_filters,
+			  "landlock", (int)doctor->landlock_version);
+
+		output_json(json_pack("{s:b, s:o*, s:O, s:O, s:O}", "well",
+		    is_well, "kernel", kernel, "processes", doctor->processes,
+		    "faults", doctor->faults, "notes", doctor->notes));
+		return;
+	}
+	if (is_local)
+		print_host(doctor);
 	print_texts("FAULT", doctor->faults);
 	print_texts("note", doctor->notes);
-	if (json_array_size(doctor->faults) == 0)
+	if (is_well)
 		printf("no faults found\n");
+}
+
+static enum exit_code
+examine_local(struct doctor *doctor, const struct kvctl *kvctl)
+{
+	struct crash_record crash;
+	struct error err;
+	json_t *answer;
+
+	look_at_kernel(doctor);
+	if (crash_report_find(kvctl, &crash))
+		json_array_append_new(
+		    doctor->faults, json_string(crash.report));
+	if (control_ask(kvctl, "status", &answer, &err) != STATUS_OK) {
+		add(doctor->faults, "%s", err.text);
+		return EXIT_UNREACHABLE;
+	}
+	backup_tracking_check_directories(field_text(answer, "data_dir"));
+	look_at_node(doctor, kvctl, answer);
+	json_decref(answer);
+	return EXIT_DONE;
+}
+
+static enum exit_code
+examine_remote(struct doctor *doctor, const struct kvctl *kvctl)
+{
+	json_t *facts;
+	enum exit_code code = facts_source_ask_server(kvctl, &facts);
+
+	if (code != EXIT_DONE) {
+		add(doctor->faults, "the node has not reported its state");
+		return code;
+	}
+	if (!field_is(facts, "crash_loop", ""))
+		json_array_append(
+		    doctor->faults, json_object_get(facts, "crash_loop"));
+	look_at_facts(doctor, facts);
+	if (node_facts_has_worker(facts, "sharder"))
+		(void)local_shard_add_refusal(kvctl, doctor->faults);
+	add(doctor->notes,
+	    "to check the sandbox, the directories, unfinished imports and the "
+	    "links to other shards too, run doctor on the node's host");
+	json_decref(facts);
+	return EXIT_DONE;
 }
 
 /* DONE if all is well; UNREACHABLE if no node runs; else REFUSED. */
@@ -427,33 +514,13 @@ kvctl_doctor(const struct kvctl *kvctl)
 	struct doctor doctor = {.faults = json_array(),
 	    .notes = json_array(),
 	    .processes = json_array()};
-	enum exit_code code = EXIT_DONE;
-	struct crash_record crash;
-	struct error err;
-	json_t *answer;
+	enum exit_code code = remote_facts_are_wanted(kvctl)
+	    ? examine_remote(&doctor, kvctl)
+	    : examine_local(&doctor, kvctl);
 
-	look_at_kernel(&doctor);
-	if (crash_report_find(kvctl, &crash))
-		json_array_append_new(doctor.faults, json_string(crash.report));
-	if (control_ask(kvctl, "status", &answer, &err) == STATUS_OK) {
-		backup_tracking_check_directories(
-		    field_text(answer, "data_dir"));
-		look_at_node(&doctor, kvctl, answer);
-		if (json_array_size(doctor.faults) > 0)
-			code = EXIT_REFUSED;
-	} else {
-		add(doctor.faults, "%s", err.text);
-		code = EXIT_UNREACHABLE;
-	}
-	if (kvctl->is_json)
-		output_json(json_pack("{s:b, s:{s:b, s:i}, s:O, s:O, s:O}",
-		    "well", code == EXIT_DONE, "kernel", "seccomp",
-		    doctor.has_filters, "landlock",
-		    (int)doctor.landlock_version, "processes", doctor.processes,
-		    "faults", doctor.faults, "notes", doctor.notes));
-	else
-		print(&doctor, answer != NULL);
-	json_decref(answer);
+	if (code == EXIT_DONE && json_array_size(doctor.faults) > 0)
+		code = EXIT_REFUSED;
+	print(&doctor, kvctl);
 	json_decref(doctor.faults);
 	json_decref(doctor.notes);
 	json_decref(doctor.processes);

@@ -124,8 +124,8 @@ add_warnings(json_t *status, const json_t *facts)
 static json_t *
 extend_status(const json_t *facts)
 {
-	static const char *const copied[] = {
-	    "store", "backup_targets", "writes", "state", "crash_loop"};
+	static const char *const copied[] = {"store", "backup_targets",
+	    "writes", "state", "crash_loop", "requests"};
 	const json_t *archive = json_object_get(facts, "archive");
 	json_t *status = json_object_get(facts, "server");
 
@@ -151,16 +151,10 @@ describe_writes(const json_t *facts)
 }
 
 const char *
-kvctl_node_trouble(const struct kvctl *kvctl, json_t *status)
+kvctl_node_trouble(json_t *facts)
 {
-	json_t *facts = json_pack("{s:O}", "server", status);
-	const char *trouble;
-
-	facts_source_complete(kvctl, facts);
 	(void)extend_status(facts);
-	trouble = node_facts_refuse_writes(facts) ? describe_writes(facts) : "";
-	json_decref(facts);
-	return trouble;
+	return node_facts_refuse_writes(facts) ? describe_writes(facts) : "";
 }
 
 static void
@@ -268,6 +262,7 @@ print_status(const json_t *answer, const char *writes_text)
 	const json_t *listener;
 	const json_t *target;
 	const json_t *warning;
+	const char *class;
 	size_t i;
 
 	printf("node       %s, %s for %.1f s, version %s\n",
@@ -275,6 +270,8 @@ print_status(const json_t *answer, const char *writes_text)
 	    seconds_of(answer, "uptime_ms"), field_text(answer, "version"));
 	if (writes_text[0] != '\0')
 		printf("writes     %s\n", writes_text);
+	json_object_foreach(json_object_get(answer, "requests"), class, warning)
+	    printf("FAULT      %s: %s\n", class, json_string_value(warning));
 	if (field_text(answer, "crash_loop")[0] != '\0')
 		printf("CRASH LOOP %s\n", field_text(answer, "crash_loop"));
 	json_array_foreach(json_object_get(answer, "warnings"), i, warning)
@@ -319,10 +316,10 @@ kvctl_status(const struct kvctl *kvctl)
 	if (is_local)
 		facts_source_complete(kvctl, facts);
 	status = extend_status(facts);
-	/* It stays ready, because scripts wait for that to repair it. */
-	if (node_facts_has_worker(facts, "sharder"))
-		local_shard_add_refusal(
-		    kvctl, json_object_get(status, "warnings"));
+	/* Its state stays ready, because scripts wait for that to repair it. */
+	if (node_facts_has_worker(facts, "sharder") &&
+	    local_shard_add_refusal(kvctl, json_object_get(status, "warnings")))
+		code = EXIT_REFUSED;
 	if (!field_is(status, "state", "ready"))
 		code = EXIT_REFUSED;
 	if (kvctl->is_json)

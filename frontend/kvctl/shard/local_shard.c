@@ -82,13 +82,14 @@ explain_refusal(const struct shard_report *report, json_t *faults)
 	return true;
 }
 
-void
+bool
 local_shard_add_refusal(const struct kvctl *kvctl, json_t *warnings)
 {
 	const struct frame_request ping = {.opcode = FRAME_OPCODE_PING};
 	struct shard_report report = {0};
 	struct frame_reply pong;
 	struct error ignored;
+	bool refuses;
 
 	if (!remote_facts_are_wanted(kvctl))
 		(void)local_shard_read_report(
@@ -97,8 +98,9 @@ local_shard_add_refusal(const struct kvctl *kvctl, json_t *warnings)
 	else if (failover_call(node_client_nodes(kvctl), &ping, &pong,
 		     &ignored) == STATUS_OK)
 		(void)read_report(&node_client_nodes(kvctl)->options, &report);
-	(void)explain_refusal(&report, warnings);
+	refuses = explain_refusal(&report, warnings);
 	shard_report_deinit(&report);
+	return refuses;
 }
 
 void

@@ -25,10 +25,10 @@ bool local_shard_read_report(
     const struct kvctl *kvctl, uint64_t timeout_ms, struct shard_report *out);
 
 /*
- * Appends the cause if the shard refuses all keys. Like kvctl status, it asks
- * the node at --endpoint if there is one.
+ * Returns true, and appends the cause, if the shard refuses all keys. Like
+ * kvctl status, it asks the node at --endpoint if there is one.
  */
-void local_shard_add_refusal(const struct kvctl *kvctl, json_t *warnings);
+bool local_shard_add_refusal(const struct kvctl *kvctl, json_t *warnings);
 
 /* Appends strings to the two arrays. */
 void

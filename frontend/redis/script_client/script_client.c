@@ -536,8 +536,10 @@ report_damage(const struct script_client *client, struct slice refusals)
 	struct damage_reporter *reporter = client->tcp->front->damage;
 	uint64_t table = script_refusals_find_damage(refusals);
 
-	if (table != 0 && reporter != NULL &&
-	    !damage_reporter_is_busy(reporter))
+	if (table == 0)
+		return;
+	tally_failed_write(&client->tcp->front->tally, STATUS_CORRUPT);
+	if (reporter != NULL && !damage_reporter_is_busy(reporter))
 		damage_reporter_send(reporter, table);
 }
 
@@ -579,6 +581,7 @@ on_reply(void *context, enum status status, struct slice payload)
 	uint32_t count = 0;
 	struct error err;
 
+	client->tcp->front->monitor.script_reply_count++;
 	if (status == STATUS_BUSY && runner->state == RUNNER_RUNNING &&
 	    u32_take(&payload, &number)) {
 		await_slow(runner, number);
@@ -599,6 +602,7 @@ on_reply(void *context, enum status status, struct slice payload)
 	} else if (status == STATUS_NOT_FOUND) {
 		requeue(client, &calls);
 	} else {
+		tally_failed_write(&client->tcp->front->tally, status);
 		script_calls_fail(&calls, &err);
 	}
 }
@@ -712,6 +716,7 @@ on_tick(void *context)
 	extend_for_backlogs(client, now_ms);
 	fail_overdue(client);
 	script_commits_release_done(&client->commits);
+	client->tcp->front->monitor.has_scripts = !is_idle;
 	if (!is_idle)
 		loop_timer_start(client->tick, TICK_MS);
 }

@@ -70,7 +70,8 @@ static void
 advise_on_writes(struct buffer *out, const struct node_state *node,
     const struct health_check *check)
 {
-	if (node->cluster.write_refusal[0] != '\0') {
+	if (node->cluster.write_refusal[0] != '\0' ||
+	    check->trouble != HEALTH_OK) {
 		advise(
 		    out, true, "writes", "kvctl status", "%s", check->reason);
 		return;

@@ -11,6 +11,12 @@ groups:
     labels: {severity: page}
     annotations:
       summary: "{{ $labels.instance }} is down or not ready: see its /readyz"
+  - alert: KvstoreOftenUnready
+    expr: resets(kvstore_up[15m]) > 3
+    labels: {severity: page}
+    annotations:
+      summary: "{{ $labels.instance }} keeps becoming unready, so requests
+        stall or fail at times: see kvctl doctor"
   - alert: KvstoreWritesRefused
     expr: kvstore_write_state >= 2
     for: 1m

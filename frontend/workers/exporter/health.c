@@ -152,6 +152,12 @@ judge_writes(const struct node_state *node, struct health_check *check)
 		    reason, size, "not taken: %s", node->cluster.write_refusal);
 		return;
 	}
+	/* A member's storaged is up each time until it reaches the batch. */
+	if (node->is_in_crash_loop) {
+		snprintf(reason, size,
+		    "not taken: storaged keeps dying at one batch");
+		return;
+	}
 	switch (store->control.write_state) {
 	case CONTROL_WRITES_OK:
 		check->passes = true;
@@ -290,6 +296,45 @@ check_indexes(const struct node_indexes *indexes, struct health *health)
 		*check_add(health, check.name) = check;
 }
 
+/* Fails the check if its requests stall or fail, unless it has a cause. */
+static void
+check_requests(const struct node_state *node, enum health_class class,
+    struct health_check *check)
+{
+	struct health_finding finding =
+	    health_survey_find(&node->requests, class);
+
+	/* A hang outweighs a cause with which the node would get traffic. */
+	if (finding.trouble == HEALTH_OK ||
+	    (!check->passes &&
+		(check->only_delays || finding.trouble != HEALTH_HANGS)))
+		return;
+	check->passes = false;
+	check->trouble = finding.trouble;
+	check->only_delays =
+	    finding.trouble == HEALTH_HANGS || finding.trouble == HEALTH_STALLS;
+	snprintf(check->reason, sizeof(check->reason), "%s", finding.text);
+}
+
+static void
+check_reads_and_writes(const struct node_state *node, struct health *health)
+{
+	struct health_check *reads =
+	    check_add(health, health_class_name(HEALTH_READS));
+	struct health_check *writes =
+	    check_add(health, health_class_name(HEALTH_WRITES));
+	struct health_check scripts = {
+	    .name = health_class_name(HEALTH_SCRIPTS), .passes = true};
+
+	judge_reads(&node->store, reads);
+	check_requests(node, HEALTH_READS, reads);
+	judge_writes(node, writes);
+	check_requests(node, HEALTH_WRITES, writes);
+	check_requests(node, HEALTH_SCRIPTS, &scripts);
+	if (!scripts.passes)
+		*check_add(health, scripts.name) = scripts;
+}
+
 static bool
 all_checks_pass(const struct health *health)
 {
@@ -305,8 +350,7 @@ health_judge(const struct node_state *node, struct health *out)
 {
 	*out = (struct health){0};
 	judge_roles(node, out);
-	judge_reads(&node->store, check_add(out, "reads"));
-	judge_writes(node, check_add(out, "writes"));
+	check_reads_and_writes(node, out);
 	check_limits(node, out);
 	if (health_has_role(node, ROLE_INDEXER))
 		check_indexes(&node->indexes, out);
@@ -361,8 +405,14 @@ health_check_traffic(const struct node_state *node, struct health *out)
 	health_judge(node, out);
 	/* A dead storaged and a missing leader also fail their own checks. */
 	for (size_t i = 0; i < out->check_count; i++) {
-		if (strcmp(out->checks[i].name, "writes") == 0)
-			relax_writes_check(node, &out->checks[i]);
+		struct health_check *check = &out->checks[i];
+
+		if (check->trouble == HEALTH_LACKS_SPACE ||
+		    check->trouble == HEALTH_FAILS_IN_PART)
+			check->passes = check->warns = true;
+		else if (check->trouble != HEALTH_HANGS &&
+		    strcmp(check->name, "writes") == 0)
+			relax_writes_check(node, check);
 	}
 	if (health_has_role(node, ROLE_REPLICATOR))
 		check_catch_up(&node->cluster, check_add(out, "log"));

@@ -3,11 +3,11 @@
  *
  * A node is ready when every one of its checks passes: each role has a worker
  * that is up, the store can be read, writes are taken (also when they are
- * delayed), and in a cluster a leader is known and the majority holds no other
- * data. A check may pass and warn: the node serves, and a person has to see to
- * something. It is alive as long as there is somebody to say so: whatever is
- * wrong within it, the server mends, and starting the node again would not mend
- * it sooner.
+ * delayed), requests neither stall nor fail (common/health), and in a cluster a
+ * leader is known and the majority holds no other data. A check may pass and
+ * warn: the node serves, and a person has to see to something. It is alive as
+ * long as there is somebody to say so: whatever is wrong within it, the server
+ * mends, and starting the node again would not mend it sooner.
  */
 #ifndef FRONTEND_WORKERS_EXPORTER_HEALTH_H
 #define FRONTEND_WORKERS_EXPORTER_HEALTH_H
@@ -27,7 +27,7 @@
 #define ROLE_SCRIPT "script"
 #define ROLE_SHARDER "sharder"
 
-#define HEALTH_CHECKS_MAX 13
+#define HEALTH_CHECKS_MAX 14
 #define HEALTH_REASON_BYTES_MAX 320
 
 struct health_check {
@@ -35,6 +35,8 @@ struct health_check {
 	bool passes;
 	bool warns; /* also where it passes */
 	bool only_delays; /* if it fails, requests wait until it passes */
+	enum health_trouble
+	    trouble; /* of its requests, if that is the reason */
 	char reason[HEALTH_REASON_BYTES_MAX]; /* how it is, in words */
 	const char *command; /* shows more about the problem; or NULL */
 };
@@ -60,8 +62,9 @@ void health_judge(const struct node_state *node, struct health *out);
 /*
  * Like health_judge(), for /readyz?for=traffic: whether a load balancer should
  * send clients to the node. A node that is short of space passes with a
- * warning, because only clients can delete its keys. A node that is catching up
- * with its cluster fails. While `node->holds_requests`, all checks pass.
+ * warning, because only clients can delete its keys. So does one at which most
+ * requests succeed. A node that is catching up with its cluster fails. While
+ * `node->holds_requests`, all checks pass.
  */
 void health_check_traffic(const struct node_state *node, struct health *out);
 

@@ -5,7 +5,7 @@ $(call library,frontend/workers/exporter,advice.c backup_metrics.c cluster_view.
     scrape_token.c shard_report.c shard_source.c shard_view.c slot_monitor.c \
     status_page.c status_report.c worker_metrics.c,\
     common/base common/loop common/lsm/view common/metrics common/net \
-    common/executor common/ipc common/shard common/move common/types frontend/core storaged/apply \
+    common/executor common/health common/ipc common/shard common/move common/types frontend/core storaged/apply \
     common/os common/store common/revision common/tls frontend/access frontend/http,-ljansson -lm)
 $(call program,exporter,frontend/workers/exporter,main.c,\
     frontend/workers/exporter common/worker)

@@ -16,6 +16,7 @@
 #include "common/quota/access_log.h"
 #include "common/quota/usage_page.h"
 #include "common/store/backup_status.h"
+#include "common/store/crash_record.h"
 #include "common/store/store_layout.h"
 #include "common/worker/reload_trial.h"
 #include "frontend/workers/exporter/health.h"
@@ -131,6 +132,29 @@ look_at_workers(const struct node_probe *probe)
 	}
 }
 
+/* Needs look_at_workers(). */
+static void
+look_at_requests(struct node_probe *probe)
+{
+	const char *folder = probe->options.runtime_directory;
+	uint64_t now_ms = clock_monotonic_ms(probe->options.clock);
+	struct node_state *state = &probe->state;
+	struct crash_record crash;
+
+	state->requests = (struct health_survey){0};
+	for (size_t i = 0; i < state->worker_count; i++) {
+		const struct metrics_worker *worker = &probe->workers[i].worker;
+		struct health_record record;
+
+		if (worker->up &&
+		    health_page_read(folder, worker->name, &record))
+			health_survey_add(
+			    &state->requests, worker->name, &record, now_ms);
+	}
+	state->is_in_crash_loop =
+	    crash_record_read(folder, &crash) && crash.report[0] != '\0';
+}
+
 /*
  * After a cold start, a member takes no traffic until it has caught up. An
  * upgrade marks a member's runtime directory. In a restart, the exporter's
@@ -229,7 +253,7 @@ read_indexes(const struct node_probe *probe, struct node_indexes *out)
 		if (strcmp(probe->workers[i].role, ROLE_INDEXER) == 0)
 			is_up = probe->workers[i].worker.up;
 	forget_indexes(out);
-	out->is_known = is_up &&
+	out->is_known = is_up && !probe->state.requests.indexer_hangs &&
 	    index_status_read(folder, INDEX_STATUS_SUMMARY, &out->summary) &&
 	    index_status_read(folder, INDEX_STATUS_METRICS, &out->metrics) &&
 	    index_status_read(folder, INDEX_STATUS_PROBLEM, &out->problem);
@@ -268,6 +292,7 @@ node_probe_look(struct node_probe *probe)
 	for (size_t i = 0; i < probe->state.worker_count; i++)
 		process_usage_read(
 		    probe->workers[i].worker.pid, &probe->workers[i].usage);
+	look_at_requests(probe);
 	look_at_store(probe, &state->store);
 	read_indexes(probe, &state->indexes);
 	usage_reader_refresh(&probe->usage);
@@ -287,6 +312,7 @@ node_probe_refresh(struct node_probe *probe)
 	probe->state.now_ms = clock_wall_ms(probe->options.clock);
 	look_at_store(probe, &probe->state.store);
 	look_at_workers(probe);
+	look_at_requests(probe);
 	cluster_view_read(probe->options.runtime_directory, probe->state.now_ms,
 	    &probe->cluster, &probe->state.cluster);
 	history_take(probe->history, &probe->state);

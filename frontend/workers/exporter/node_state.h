@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
+#include "common/health/health_survey.h"
 #include "common/lsm/view/control.h"
 #include "common/metrics/metrics_segment.h"
 #include "common/os/archive_state.h"
@@ -70,6 +71,8 @@ struct node_state {
 	const struct node_worker *workers;
 	size_t worker_count;
 	struct node_store store;
+	struct health_survey requests;
+	bool is_in_crash_loop;
 	bool holds_requests; /* it is not ready, but none fails yet: outage.h */
 	struct node_indexes indexes;
 	struct shard_view shards;

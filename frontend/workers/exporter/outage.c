@@ -61,10 +61,15 @@ outage_update(struct outage *outage, struct node_state *node, uint64_t now_ms,
 		    .replicator_pid = find_worker(node, ROLE_REPLICATOR).pid};
 		return;
 	}
-	for (size_t i = 0; i < health.check_count; i++)
-		if (!health.checks[i].passes && !health.checks[i].only_delays)
+	for (size_t i = 0; i < health.check_count; i++) {
+		const struct health_check *check = &health.checks[i];
+
+		if (!check->passes && !check->only_delays)
 			outage->has_served = false;
-	if (is_cut_off(outage, node))
+		if (!check->passes && check->trouble == HEALTH_OK)
+			outage->has_cause = true;
+	}
+	if (!outage->has_cause || is_cut_off(outage, node))
 		outage->has_served = false;
 	node->holds_requests =
 	    outage->has_served && now_ms - outage->served_ms < hold_ms;

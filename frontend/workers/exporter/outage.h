@@ -4,7 +4,8 @@
  * While a worker restarts or a leader is elected, requests wait, and then
  * succeed. If a load balancer removed the node for that, it would close the
  * connections that the restart keeps. So /readyz?for=traffic tolerates such an
- * outage until the first requests may time out.
+ * outage until the first requests may time out. It does not tolerate a stall
+ * that has no such cause.
  *
  * Threads  Pure. Times are those of the monotonic clock.
  */
@@ -19,6 +20,7 @@
 /* Zeroes: the node has not served yet, as after a cold start. */
 struct outage {
 	bool has_served; /* and since then requests have only had to wait */
+	bool has_cause; /* since then, a restart or an election was seen */
 	uint64_t served_ms; /* when it last did */
 	uint32_t replicator_pid; /* at that time */
 };

@@ -27,8 +27,10 @@ stop_all() {
 }
 
 # Asks by data directory, because another store may be listening at the ports.
+# The exit code of status is 2 until the shards are initialized.
 wait_until_ready() {
-	until ./bin/kvctl status --data-dir "$directory/shard$1" >/dev/null 2>&1; do
+	until ./bin/kvctl status --data-dir "$directory/shard$1" 2>/dev/null |
+		grep -q '^node .*, ready for '; do
 		if ! kill -0 "$2" 2>/dev/null; then
 			echo "Shard $1 has exited; the end of $directory/shard$1.log:" >&2
 			tail -n 5 "$directory/shard$1.log" >&2

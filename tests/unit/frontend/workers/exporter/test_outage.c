@@ -137,6 +137,47 @@ new_exporter_tolerates_a_restart_but_not_a_crash(void)
 	member_deinit(&member);
 }
 
+static void
+stall_writes(struct member *member)
+{
+	const struct health_record record = {
+	    .classes[HEALTH_WRITES].waited_ms = 5000};
+
+	health_survey_add(&member->node.state.requests, "tcp-0", &record, 0);
+}
+
+static void
+stall_without_a_restart_holds_nothing(void)
+{
+	struct member member;
+
+	member_init(&member);
+	CU_ASSERT_FALSE(holds_at(&member, 100));
+	stall_writes(&member);
+	CU_ASSERT_FALSE(holds_at(&member, 101));
+	/* The watchdog has killed the worker. */
+	fixture_note(&member.node, FIXTURE_STORAGED, false, 0);
+	CU_ASSERT_FALSE(holds_at(&member, 102));
+	member_deinit(&member);
+}
+
+static void
+stall_during_an_election_is_held_until_requests_time_out(void)
+{
+	struct member member;
+
+	member_init(&member);
+	CU_ASSERT_FALSE(holds_at(&member, 100));
+	set_leader(&member, false);
+	stall_writes(&member);
+	CU_ASSERT_TRUE(holds_at(&member, 101));
+	/* The frontend reports the end of its wait up to a second later. */
+	set_leader(&member, true);
+	CU_ASSERT_TRUE(holds_at(&member, 99 + HOLD_MS));
+	CU_ASSERT_FALSE(holds_at(&member, 100 + HOLD_MS));
+	member_deinit(&member);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -147,6 +188,9 @@ main(int argc, char **argv)
 	    SUITE_CASE(new_replicator_is_not_cut_off_at_once),
 	    SUITE_CASE(unreadable_store_holds_nothing),
 	    SUITE_CASE(new_exporter_tolerates_a_restart_but_not_a_crash),
+	    SUITE_CASE(stall_without_a_restart_holds_nothing),
+	    SUITE_CASE(
+		stall_during_an_election_is_held_until_requests_time_out),
 	};
 
 	return suite_run("outage", cases, SUITE_COUNT(cases), argc, argv);

@@ -1,0 +1,4 @@
+$(call library,common/health,health_page.c health_survey.c health_window.c,\
+    common/base common/os common/quota,)
+$(call unit_tests,common/health,test_health_page test_health_survey \
+    test_health_window)
