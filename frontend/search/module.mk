@@ -25,6 +25,6 @@ $(call library,frontend/search,\
     frontend/redis/protocol,\
     -lm -lstemmer -lutf8proc)
 $(call unit_tests,frontend/search,\
-    test_byte_code test_nearest_vectors test_query_cost \
+    test_byte_code test_nearest_vectors test_query_cost test_query_pauses \
     test_segment_pool test_snapshot test_vector_code,\
     tests/support/search)

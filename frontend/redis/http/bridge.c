@@ -27,7 +27,7 @@
 /* A link that was idle for one to two such periods is closed. */
 #define IDLE_MS 5000U
 
-/* A link with large replies gives way to others after this much silence. */
+/* After this much silence, a link checks its client and gives way to others. */
 #define SILENCE_MS 100U
 
 /* Other large replies wait while a link discards, so that must end too. */
@@ -53,8 +53,7 @@ static const unsigned links_max[LANE_COUNT] = {
 struct lane {
 	TAILQ_HEAD(, bridge_exchange) queue;
 	unsigned busy_count;
-	/* The one with over LARGE_REPLY_BYTES of replies in memory, or NULL. */
-	struct bridge_link *large_link;
+	bool has_large_link; /* one with over LARGE_REPLY_BYTES of replies */
 };
 
 struct bridge_link {
@@ -63,7 +62,9 @@ struct bridge_link {
 	struct loop_watch *watch;
 	unsigned interest;
 	bool was_used; /* since the last check for idle links */
+	bool is_half_closed; /* like the connection of its client */
 	TAILQ_ENTRY(bridge_link) list_link; /* in `idle` or in `paused` */
+	TAILQ_ENTRY(bridge_link) busy_link;
 	/* Of its exchange, which is NULL while the link is idle: */
 	struct bridge_exchange *exchange;
 	size_t sent_bytes;
@@ -83,6 +84,7 @@ struct bridge {
 	unsigned link_count;
 	int fd_end; /* the descriptors from here on are kept for files */
 	struct link_list idle; /* the last one used is first */
+	struct link_list busy;
 	struct link_list paused;
 	struct lane lanes[LANE_COUNT];
 	struct loop_task dispatch;
@@ -171,10 +173,11 @@ release_link(struct bridge_link *link)
 	if (link->is_large || !TAILQ_EMPTY(&lane->queue))
 		loop_defer(bridge->front->loop, &bridge->dispatch);
 	if (link->is_large)
-		lane->large_link = NULL;
+		lane->has_large_link = false;
 	spool_buffer_close(link->spooled);
 	link->spooled = NULL;
 	lane->busy_count--;
+	TAILQ_REMOVE(&bridge->busy, link, busy_link);
 	link->is_large = link->is_paused = false;
 	link->exchange = NULL;
 	exchange->link = NULL;
@@ -299,6 +302,10 @@ begin_exchange(struct bridge_link *link, struct bridge_exchange *exchange)
 {
 	link->exchange = exchange;
 	lane_of(link->bridge, exchange)->busy_count++;
+	TAILQ_INSERT_TAIL(&link->bridge->busy, link, busy_link);
+	if (!loop_timer_is_running(link->bridge->silence_timer))
+		loop_timer_start(link->bridge->silence_timer, SILENCE_MS);
+	link->received_ms = loop_now_ms(link->bridge->front->loop);
 	link->was_used = true;
 	link->sent_bytes = 0;
 	link->scanner =
@@ -349,12 +356,9 @@ claim_memory(struct bridge_link *link)
 	struct lane *lane = lane_of(link->bridge, link->exchange);
 
 	/* The turn comes first, or its holder could wait for this claim. */
-	if (!link->is_large && lane->large_link != NULL)
+	if (!link->is_large && lane->has_large_link)
 		return false;
-	link->is_large = true;
-	lane->large_link = link;
-	if (!loop_timer_is_running(link->bridge->silence_timer))
-		loop_timer_start(link->bridge->silence_timer, SILENCE_MS);
+	link->is_large = lane->has_large_link = true;
 	return session->stream == NULL ||
 	    session_reserve_reply(session,
 		buffer_size(&link->exchange->replies) +
@@ -385,7 +389,7 @@ spool_replies(struct bridge_link *link)
 	}
 	link->spooled = spooled;
 	link->is_large = false;
-	lane_of(link->bridge, exchange)->large_link = NULL;
+	lane_of(link->bridge, exchange)->has_large_link = false;
 	buffer_deinit(&exchange->replies);
 	session_replies_release(exchange->session);
 }
@@ -415,6 +419,21 @@ restore_replies(struct bridge_link *link)
 	return true;
 }
 
+/* The TCP worker then ends a query, and still finishes the writes. */
+static void
+pass_on_client_end(struct bridge_link *link)
+{
+	const struct bridge_exchange *exchange = link->exchange;
+	const struct stream *client = exchange->session->stream;
+
+	if (link->is_half_closed ||
+	    link->sent_bytes < buffer_size(&exchange->request) ||
+	    (client != NULL && !stream_peer_has_ended(client)))
+		return;
+	link->is_half_closed = true;
+	(void)shutdown(link->fd, SHUT_WR);
+}
+
 /*
  * After a large reply, the next command of a pipeline may wait for long, as in
  * a CLIENT PAUSE. Other large replies must not wait with it.
@@ -426,18 +445,19 @@ on_silence_check(void *context)
 	uint64_t now_ms = loop_now_ms(bridge->front->loop);
 	bool is_contended = !TAILQ_EMPTY(&bridge->paused) ||
 	    memory_quota_has_waiting(&bridge->front->replies);
+	struct bridge_link *link;
 
-	for (size_t i = 0; i < LANE_COUNT; i++) {
-		struct bridge_link *link = bridge->lanes[i].large_link;
-
-		if (link == NULL)
-			continue;
-		if (link->is_paused || link->spooled != NULL)
+	TAILQ_FOREACH(link, &bridge->busy, busy_link) {
+		if (link->is_paused)
 			link->received_ms = now_ms;
-		if (is_contended && now_ms - link->received_ms >= SILENCE_MS)
+		if (now_ms - link->received_ms < SILENCE_MS)
+			continue;
+		pass_on_client_end(link);
+		if (is_contended && link->is_large && link->spooled == NULL)
 			spool_replies(link);
-		loop_timer_start(bridge->silence_timer, SILENCE_MS);
 	}
+	if (!TAILQ_EMPTY(&bridge->busy))
+		loop_timer_start(bridge->silence_timer, SILENCE_MS);
 }
 
 static void
@@ -474,6 +494,8 @@ receive_replies(struct bridge_link *link)
 	switch (size > 0 ? scan_replies(link) : RESP_READ_MALFORMED) {
 	case RESP_READ_OK:
 		(void)release_link(link);
+		if (link->is_half_closed)
+			close_idle_link(link);
 		exchange->on_done(exchange);
 		break;
 	case RESP_READ_INCOMPLETE:
@@ -606,6 +628,7 @@ bridge_create(struct front *front)
 	bridge->fd_end = (int)net_connections_max(UINT_MAX);
 	bridge->worker = (unsigned)strtoul(strrchr(name, '-') + 1, NULL, 10);
 	TAILQ_INIT(&bridge->idle);
+	TAILQ_INIT(&bridge->busy);
 	TAILQ_INIT(&bridge->paused);
 	for (size_t i = 0; i < LANE_COUNT; i++)
 		TAILQ_INIT(&bridge->lanes[i].queue);

@@ -5,6 +5,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/backoff.h"
+#include "common/base/check.h"
 #include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/base/mem_release.h"
@@ -15,6 +16,7 @@
 #include "common/loop/loop.h"
 #include "common/os/path.h"
 #include "common/worker/settings.h"
+#include "frontend/core/session/session.h"
 #include "frontend/core/session/session_stop.h"
 #include "frontend/core/worker/front.h"
 #include "common/os/clock.h"
@@ -29,10 +31,16 @@
 #define PAUSE_MS_MIN 2U
 #define PAUSE_MS_MAX 50U
 
-/* A waiting query checks its deadline and its worker's stop this often. */
+/* A query checks its deadline, its client and its worker's stop this often. */
 #define POLL_MS 100U
 
 #define DEFAULT_TIMEOUT_MS 5000U
+
+/*
+ * A client that has only closed its sending side, like `nc -N`, looks like one
+ * that has left. So a query ends with its client only after this time.
+ */
+#define HALF_CLOSE_MS 1000U
 
 /* The indexer may be down for this long, or late with a reply. */
 #define GRACE_MS failure_timeout(SILENCE_OF_WORKER, 5000)
@@ -50,7 +58,7 @@ struct connection {
 	bool is_up;
 	uint64_t incarnation; /* of the indexer */
 	uint64_t used_ms;
-	struct indexer_query *query; /* in flight; NULL after a cancellation */
+	struct indexer_query *query; /* in flight, or NULL */
 };
 
 struct indexer_link {
@@ -180,8 +188,7 @@ on_reply(void *context, enum status status, struct slice payload)
 {
 	struct connection *connection = context;
 
-	if (connection->query != NULL)
-		take_reply(connection->query, status, payload);
+	take_reply(connection->query, status, payload);
 	dispatch_queries(connection->link);
 }
 
@@ -210,10 +217,9 @@ on_lost(void *context)
 }
 
 static enum status
-add_connection(struct indexer_link *link, struct error *err)
+open_connection(
+    struct indexer_link *link, struct connection *connection, struct error *err)
 {
-	struct connection *connection =
-	    &link->connections[link->connection_count];
 	char path[PATH_BYTES_MAX];
 	const struct ipc_client_options options = {.path = path,
 	    .on_ready = on_ready,
@@ -225,7 +231,33 @@ add_connection(struct indexer_link *link, struct error *err)
 	    SEARCH_SOCKET_NAME);
 	*connection = (struct connection){
 	    .link = link, .used_ms = loop_now_ms(link->front->loop)};
-	if (ipc_client_create(link->front->loop, &options, &connection->client,
+	return ipc_client_create(
+	    link->front->loop, &options, &connection->client, err);
+}
+
+/* The indexer ends a query whose connection is closed. */
+static void
+cancel_query(struct indexer_query *query)
+{
+	struct connection *connection = query->connection;
+	struct indexer_link *link = query->link;
+	bool is_sent = query->state == QUERY_SENT;
+	struct error err;
+
+	move_query(query, QUERY_ENDED);
+	if (!is_sent)
+		return;
+	ipc_client_close(connection->client);
+	link->up_count--;
+	link->lost_ms = loop_now_ms(link->front->loop);
+	/* Only a bad path fails, and this one has worked. */
+	CHECK(open_connection(link, connection, &err) == STATUS_OK);
+}
+
+static enum status
+add_connection(struct indexer_link *link, struct error *err)
+{
+	if (open_connection(link, &link->connections[link->connection_count],
 		err) != STATUS_OK)
 		return err->code;
 	if (++link->connection_count == 2)
@@ -359,6 +391,24 @@ queue_query(struct indexer_query *query)
 }
 
 static void
+give_up(struct indexer_query *query, enum status status, const char *reason)
+{
+	cancel_query(query);
+	fail_query(query, status, reason);
+}
+
+/* FT.DROPINDEX DD is a write, and finishes without its client. */
+static bool
+has_client_left(const struct indexer_query *query)
+{
+	const struct stream *stream = query->session->stream;
+
+	return query->requests.all[0].verb != SEARCH_DOCUMENTS &&
+	    waited_ms(query) >= HALF_CLOSE_MS &&
+	    (stream == NULL || stream_peer_has_ended(stream));
+}
+
+static void
 on_timer(void *context)
 {
 	struct indexer_query *query = context;
@@ -369,13 +419,17 @@ on_timer(void *context)
 	if (query->state == QUERY_ENDED)
 		query->on_done(query->context);
 	else if (session_stop_interrupts(query->session))
-		fail_query(
+		give_up(
 		    query, STATUS_SHUTDOWN, "this worker is being restarted");
+	else if (has_client_left(query))
+		give_up(query, STATUS_IO,
+		    "the query was ended because its client has closed the "
+		    "connection");
 	else if (link->up_count == 0 && down_ms > GRACE_MS)
 		fail_query(query, STATUS_UNAVAILABLE,
 		    "the indexer is down; see the node's log");
 	else if (is_overdue(query))
-		fail_query(query, STATUS_TIMEOUT,
+		give_up(query, STATUS_TIMEOUT,
 		    "the indexer did not answer in time");
 	else if (query->state == QUERY_PAUSED)
 		queue_query(query);
@@ -490,7 +544,7 @@ indexer_query_close(struct indexer_query *query)
 {
 	if (query == NULL)
 		return;
-	move_query(query, QUERY_ENDED);
+	cancel_query(query);
 	loop_timer_close(query->timer);
 	buffer_deinit(&query->result.reply);
 	arena_deinit(&query->memory);

@@ -5,7 +5,8 @@
  * A query whose index is not ready pauses without a connection, and is sent
  * again. So is one that was in flight when the indexer died, but only once.
  *
- * Failure    Every query ends, at the latest a few seconds after its TIMEOUT.
+ * Failure    Every query ends, at the latest a few seconds after its TIMEOUT,
+ *            or a second after its client has left. The indexer then drops it.
  * Ownership  Close a query before its session, and all of them before the link.
  * Threads    All on the loop's thread.
  */

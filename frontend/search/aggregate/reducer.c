@@ -249,29 +249,31 @@ reduction_add(struct reducer *reducer, struct reduction *reduction,
 	case REDUCE_QUANTILE:
 	case REDUCE_RANDOM_SAMPLE:
 		while (row_value_take_element(&value, &element) &&
-		    budget_spend(budget, ELEMENT_STEPS))
+		    budget_yield(budget, ELEMENT_STEPS))
 			add_element(reducer, reduction, group, element, budget);
 		break;
 	}
 }
 
-/* Numbers come first, and texts by their encoding. */
+/* Numbers come first, and texts by their encoding. `context` is the budget. */
 static int
-compare_encoded(const void *a, const void *b)
+compare_encoded(const void *a, const void *b, void *context)
 {
 	struct slice encoded[] = {
 	    *(const struct slice *)a, *(const struct slice *)b};
 	struct row_value x = row_value_take(&encoded[0]);
 	struct row_value y = row_value_take(&encoded[1]);
 
+	(void)budget_yield(context, ELEMENT_STEPS);
 	if (x.kind != ROW_NUMBER || y.kind != ROW_NUMBER)
 		return query_compare_keys(a, b);
 	return number_to_order(x.number) < number_to_order(y.number) ? -1 : 1;
 }
 
 static struct row_value
-list_distinct(const struct reduction *reduction, struct scope *scope)
+list_distinct(const struct reduction *reduction, struct row *row)
 {
+	struct scope *scope = &row->scope;
 	struct slice *sorted =
 	    mem_new_array(reduction->count + 1, sizeof(*sorted));
 	struct buffer list = {0};
@@ -280,7 +282,8 @@ list_distinct(const struct reduction *reduction, struct scope *scope)
 	for (const struct distinct_value *value = reduction->values;
 	     value != NULL; value = value->next)
 		sorted[count++] = value->named.name;
-	qsort(sorted, count, sizeof(*sorted), compare_encoded);
+	qsort_r(sorted, count, sizeof(*sorted), compare_encoded,
+	    row->query->budget);
 	for (size_t i = 0; i < count; i++)
 		scope_append(scope, &list, sorted[i]);
 	mem_free(sorted);
@@ -326,7 +329,7 @@ find_quantile(struct reducer *reducer, const struct reduction *reduction,
 	size_t end = reduction->count;
 	size_t start = 0;
 
-	while (end - start > 1 && budget_spend(budget, end - start)) {
+	while (end - start > 1 && budget_yield(budget, end - start)) {
 		double pivot =
 		    numbers[start + rng_below(&reducer->rng, end - start)];
 		size_t less_end = start;
@@ -362,7 +365,7 @@ reduction_result(
 	    kind == REDUCE_COUNT_DISTINCTISH)
 		return row_value_of_number(count);
 	if (kind == REDUCE_TOLIST)
-		return list_distinct(reduction, &row->scope);
+		return list_distinct(reduction, row);
 	if (kind == REDUCE_RANDOM_SAMPLE)
 		return list_sample(reducer, reduction, &row->scope);
 	if (kind == REDUCE_STDDEV)

@@ -22,7 +22,7 @@ spend_budget(struct scope *scope, size_t steps, size_t bytes)
 
 	row->kept_bytes += bytes;
 	return (bytes == 0 || budget_charge(row->query->budget, bytes)) &&
-	    budget_spend(row->query->budget, steps);
+	    budget_yield(row->query->budget, steps);
 }
 
 void
@@ -104,8 +104,10 @@ refuse_property(const struct row *row, struct slice name)
 unsigned
 row_refer(struct row *row, struct slice name)
 {
-	const struct property *found = find_visible(row, name);
+	const struct property *found;
 
+	(void)budget_yield(row->query->budget, 0);
+	found = find_visible(row, name);
 	if (found != NULL)
 		return (unsigned)(found - row->properties);
 	if (row->is_grouped)
@@ -128,7 +130,7 @@ row_parse_expression(struct row *row, struct slice text)
 	    text, &budget->memory, bind_property, row, &budget->error);
 
 	(void)budget_charge(budget, budget->memory.size_bytes - before);
-	(void)budget_spend(budget, text.size);
+	(void)budget_yield(budget, text.size);
 	return expression;
 }
 
@@ -296,7 +298,7 @@ row_get(struct row *row, unsigned slot)
 	/* The caller may copy the value, and do so for thousands of keys. */
 	row->lent_bytes += property->value.text.size;
 	return budget_charge(row->query->budget, property->value.text.size) &&
-		budget_spend(
+		budget_yield(
 		    row->query->budget, 1 + property->value.text.size / 16)
 	    ? property->value
 	    : row_value_missing();

@@ -157,7 +157,7 @@ row_grouper_add(struct row_grouper *grouper, struct row *row)
 		row_value_append_identity(
 		    &grouper->bytes, grouper->keys[i].element);
 	}
-	(void)budget_spend(row->query->budget,
+	(void)budget_yield(row->query->budget,
 	    grouper->reducer_count + buffer_size(&grouper->bytes) / 16);
 	group = find_group(grouper, row);
 	if (compare_positions(row->position, group->first) <= 0) {

@@ -40,7 +40,8 @@ parse(struct search_command *command, struct arguments *args)
 	bool adds_scores = false;
 
 	pipeline_init(&state->pipeline, &command->query);
-	while (arguments_remain(args)) {
+	while (arguments_remain(args) &&
+	    budget_yield(&command->budget, BUDGET_LOOKUP_STEPS)) {
 		if (arguments_accept(args, "ADDSCORES")) {
 			adds_scores = true;
 		} else if (arguments_accept(args, "WITHCURSOR")) {

@@ -69,7 +69,8 @@ parse_fields(struct query *query, struct arguments list)
 	if (list.count > 0)
 		query->in_fields =
 		    budget_new(query->budget, sizeof(*query->in_fields));
-	while (arguments_remain(&list)) {
+	while (arguments_remain(&list) &&
+	    budget_yield(query->budget, query->definition->field_count)) {
 		struct slice name = arguments_take(&list, "INFIELDS");
 		const struct index_field *field =
 		    definition_find_field(query->definition, name);
@@ -158,7 +159,7 @@ create_output(
 {
 	struct output *output;
 
-	if (!budget_spend(query->budget, search->output_count++) ||
+	if (!budget_yield(query->budget, search->output_count++) ||
 	    has_output(search, name))
 		return NULL;
 	output = budget_new(query->budget, sizeof(*output));
@@ -243,7 +244,9 @@ parse(struct search_command *command, struct arguments *args)
 
 	search->page.end = DEFAULT_COUNT;
 	search->has_content = true;
-	while (arguments_remain(args))
+	while (arguments_remain(args) &&
+	    budget_yield(query->budget,
+		BUDGET_LOOKUP_STEPS + query->definition->field_count))
 		parse_option(search, query, args);
 	query_parse(query, text);
 	if (search->is_sorted)

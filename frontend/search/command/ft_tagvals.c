@@ -10,6 +10,7 @@
 struct tag_listing {
 	const struct index_field *field;
 	uint32_t part;
+	struct slice tag; /* of the list that is visited next */
 	struct name_table seen;
 	struct top_list sorted; /* of slices */
 };
@@ -51,21 +52,37 @@ has_live_document(struct slice list, const struct doc_set *live)
 }
 
 static bool
-visit_tag(void *context, struct slice tag, struct slice list)
+is_new_tag(void *context, struct slice tag)
 {
 	struct search_command *command = context;
 	struct tag_listing *listing = command->state;
+
+	listing->tag = tag;
+	return budget_spend(&command->budget, BUDGET_LOOKUP_STEPS) &&
+	    name_table_find(&listing->seen, 0, tag) == NULL;
+}
+
+static void
+visit_tag(void *context, struct slice list)
+{
+	struct search_command *command = context;
+	struct tag_listing *listing = command->state;
+	struct slice tag = listing->tag;
 	struct named *added;
 
 	if (has_live_document(
 		list, command->snapshot.parts[listing->part].live) &&
-	    name_table_find(&listing->seen, 0, tag) == NULL &&
 	    budget_charge(&command->budget,
 		sizeof(*added) + tag.size + TAG_OVERHEAD_BYTES)) {
 		added = name_table_add(&listing->seen, 0, tag, sizeof(*added));
 		(void)top_list_offer(&listing->sorted, &added->name);
 	}
-	return budget_spend(&command->budget, BUDGET_LOOKUP_STEPS);
+}
+
+static void
+pause_scan(void *context)
+{
+	(void)budget_yield(&((struct search_command *)context)->budget, 0);
 }
 
 static bool
@@ -73,13 +90,14 @@ step(struct search_command *command)
 {
 	struct tag_listing *listing = command->state;
 	struct search_reply *reply = &command->reply;
-	struct entry_name first = {
-	    .kind = SEGMENT_TERM, .field = listing->field->number};
+	struct segment_selection tags = {
+	    {.kind = SEGMENT_TERM, .field = listing->field->number}, is_new_tag,
+	    visit_tag, command, &command->budget.must_pause, pause_scan};
 	const struct slice *tag;
 
 	if (listing->part < command->snapshot.part_count) {
-		segment_scan(command->snapshot.parts[listing->part].segment,
-		    &first, visit_tag, command, &command->budget.error);
+		segment_select(command->snapshot.parts[listing->part].segment,
+		    &tags, &command->budget.error);
 		listing->part++;
 		return false;
 	}

@@ -1,6 +1,32 @@
 #include "frontend/search/command/search_command.h"
 
 #include "common/base/arithmetic.h"
+#include "common/os/fiber.h"
+
+/* About what a paused command has used of its stack. */
+#define STACK_BYTES (64U << 10)
+
+static void
+pause_command(void *context)
+{
+	struct search_command *command = context;
+	struct query_budget *budget = &command->budget;
+	size_t bytes = STACK_BYTES + snapshot_saved_bytes(&command->snapshot);
+	bool has_failed = !budget_is_ok(budget);
+	uint64_t start_ms = clock_monotonic_ms(budget->clock);
+
+	/* A query that has just failed usually ends without another pause. */
+	if (budget_charge_pause(budget, bytes) || has_failed) {
+		void *saved = snapshot_save(&command->snapshot);
+
+		fiber_pause(command->setup.turn->fiber);
+		snapshot_restore(&command->snapshot, saved);
+	}
+	budget_refund_pause(budget, bytes);
+	if (!command->is_parsed)
+		budget->timeout_ms +=
+		    clock_monotonic_ms(budget->clock) - start_ms;
+}
 
 void
 search_command_init(
@@ -8,13 +34,17 @@ search_command_init(
 {
 	const struct search_request *request = setup->request;
 	struct query_budget *budget = &command->budget;
+	uint64_t allowed_ms =
+	    u64_excess(QUERY_TIMEOUT_DEFAULT_MS, setup->parsed_ms);
 	struct arguments args;
 
 	*command = (struct search_command){.setup = *setup,
 	    .budget = {.clock = setup->clock,
 		.begun_ms = setup->begun_ms,
-
-		.shared = setup->memory},
+		.shared = setup->memory,
+		.request_bytes = setup->request_bytes,
+		.pacer = {setup->turn != NULL ? &setup->turn->pause_ns : NULL,
+		    pause_command, command}},
 	    .query = {.budget = budget,
 		.definition = setup->definition,
 		.analyzer = setup->analyzer,
@@ -31,13 +61,15 @@ search_command_init(
 	command->state = budget_new(budget, setup->type->state_bytes);
 	/*
 	 * Parsing has its own time, since a query may have waited past its end.
-	 * Nothing else runs meanwhile, so the queries of a MULTI share that.
+	 * The queries of a MULTI share that, and pauses extend it.
 	 */
-	budget->timeout_ms = clock_monotonic_ms(setup->clock) -
-	    setup->begun_ms +
-	    u64_excess(QUERY_TIMEOUT_DEFAULT_MS, setup->parsed_ms);
+	budget->timeout_ms =
+	    clock_monotonic_ms(setup->clock) - setup->begun_ms + allowed_ms;
 	setup->type->parse(command, &args);
 	arguments_refuse(&args, NULL);
+	command->is_parsed = true;
+	command->parse_ms = clock_monotonic_ms(setup->clock) - setup->begun_ms +
+	    allowed_ms - budget->timeout_ms;
 	budget->timeout_ms = command->query.timeout_ms;
 }
 
@@ -56,6 +88,7 @@ search_command_step(struct search_command *command)
 {
 	/* Another query may have read the store since the last step. */
 	command->snapshot.is_open = false;
+	command->budget.must_pause = false;
 	return !budget_spend(&command->budget, BUDGET_LOOKUP_STEPS) ||
 	    command->setup.type->step(command);
 }

@@ -4,6 +4,9 @@
  * The owner prepares the command, and then takes its snapshot once the index is
  * up to date, unless it needs none. It then calls search_command_step() until
  * that returns true. The reply is valid if the budget has no error.
+ *
+ * Parsing and each step can take any time, so both pause when the turn is over.
+ * To end a paused command, fail its budget, and resume it until it returns.
  */
 #ifndef FRONTEND_SEARCH_COMMAND_SEARCH_COMMAND_H
 #define FRONTEND_SEARCH_COMMAND_SEARCH_COMMAND_H
@@ -12,6 +15,7 @@
 #include "frontend/search/schema/search_message.h"
 
 struct cursors;
+struct fiber;
 struct search_command;
 
 struct command_type {
@@ -27,6 +31,12 @@ extern const struct command_type ft_aggregate;
 extern const struct command_type ft_cursor;
 extern const struct command_type ft_tagvals;
 
+/* The time that a command may run without interruption. */
+struct command_turn {
+	struct fiber *fiber; /* on which the owner calls the functions below */
+	uint64_t pause_ns; /* from then on, they pause that fiber */
+};
+
 /* Everything here is borrowed until search_command_deinit(). */
 struct command_setup {
 	const struct command_type *type;
@@ -39,6 +49,8 @@ struct command_setup {
 	uint64_t begun_ms;
 	uint64_t parsed_ms; /* used up by the earlier queries of its MULTI */
 	struct query_memory *memory;
+	size_t *request_bytes; /* as in the budget */
+	const struct command_turn *turn; /* NULL: it never pauses */
 	struct match_scratch *scratch;
 	struct cursors *cursors;
 	void *context; /* for a type that the owner defines */
@@ -52,6 +64,8 @@ struct search_command {
 	struct snapshot snapshot;
 	struct search_reply reply;
 	void *state; /* of its type */
+	bool is_parsed;
+	uint64_t parse_ms; /* without the pauses */
 };
 
 /* Parses the arguments. */

@@ -95,7 +95,7 @@ read_word(struct text_writer *writer, uint32_t ordinal)
 	struct slice word = slice_of(writer->unread.data, 0);
 
 	for (; writer->read_count <= ordinal &&
-	     budget_spend(query->budget, 1 + word.size);
+	     budget_yield(query->budget, 1 + word.size);
 	     writer->read_count++)
 		word = words_take(&writer->unread, query->analyzer->is_chinese);
 	return word;
@@ -208,7 +208,7 @@ style_json(struct highlighter *highlighter, const struct text_style *style,
 		return;
 	}
 	while (levels > 0 && document_kind(json) == DOCUMENT_ARRAY &&
-	    budget_spend(highlighter->reply->budget, 1) &&
+	    budget_yield(highlighter->reply->budget, 1) &&
 	    document_next(&items, &item)) {
 		buffer_append_slice(
 		    out, document_between(copied, item.value.data));

@@ -11,7 +11,7 @@ find_stored(const struct query *query, struct slice identifier)
 {
 	const struct index_definition *definition = query->definition;
 
-	(void)budget_spend(query->budget, definition->field_count);
+	(void)budget_yield(query->budget, definition->field_count);
 	for (size_t i = 0; i < definition->field_count; i++)
 		if (definition->fields[i].type == FIELD_TEXT &&
 		    slice_equal(definition->fields[i].identifier, identifier))
@@ -40,7 +40,7 @@ add_style(struct text_styles *styles, const struct query *query,
 	if (names.count == 0)
 		merge_style(&styles->others, added);
 	while (arguments_remain(&names) &&
-	    budget_spend(query->budget, definition->field_count)) {
+	    budget_yield(query->budget, definition->field_count)) {
 		struct slice name = arguments_take(&names, "FIELDS");
 		const struct index_field *field =
 		    definition_find_field(definition, name);

@@ -72,7 +72,7 @@ static void
 add_conditions(struct word_marker *marker, const struct query_node *node)
 {
 	for (; node != NULL &&
-	     budget_spend(marker->query->budget, BUDGET_LOOKUP_STEPS);
+	     budget_yield(marker->query->budget, BUDGET_LOOKUP_STEPS);
 	     node = node->next)
 		if (node->kind == NODE_WORD || node->kind == NODE_PHRASE)
 			add_condition(marker, node->terms);
@@ -104,7 +104,7 @@ match_stem(const struct word_marker *marker, struct slice word)
 	const struct sought_word *stem;
 
 	if (marker->stems.count == 0 ||
-	    !budget_spend(query->budget, STEM_STEPS))
+	    !budget_yield(query->budget, STEM_STEPS))
 		return 0;
 	stem = name_table_find(&marker->stems, 0,
 	    analyzer_stem(query->analyzer, query->definition->language, word));
@@ -117,7 +117,8 @@ match_pattern(const struct word_marker *marker, struct slice word)
 	struct query_budget *budget = marker->query->budget;
 
 	for (const struct sought_terms *pattern = marker->patterns;
-	     pattern != NULL && budget_is_ok(budget); pattern = pattern->next)
+	     pattern != NULL && budget_yield(budget, 0);
+	     pattern = pattern->next)
 		if (term_fits(pattern->terms, word, budget))
 			return pattern->condition;
 	return 0;
@@ -159,7 +160,7 @@ match_phrase(
 	    marks[end].position == marks[end - 1].position + 1 &&
 	    marks[end].word != NULL &&
 	    slice_equal(marks[end].word->named.name, term->text) &&
-	    budget_spend(marker->query->budget, 1 + term->text.size / 16)) {
+	    budget_yield(marker->query->budget, 1 + term->text.size / 16)) {
 		term = term->next;
 		end++;
 	}
@@ -180,7 +181,7 @@ match_phrases(struct word_marker *marker)
 		const struct sought_terms *phrase =
 		    word != NULL ? word->phrases : NULL;
 
-		for (; phrase != NULL && budget_spend(marker->query->budget, 1);
+		for (; phrase != NULL && budget_yield(marker->query->budget, 1);
 		     phrase = phrase->next)
 			match_phrase(marker, i, phrase);
 		if (marker->marks[i].condition != 0 &&
@@ -201,7 +202,7 @@ word_marker_scan(struct word_marker *marker, const struct index_field *field,
 
 	marker->mark_count = marker->word_count = 0;
 	while (word_reader_next(&reader, &marker->folded, &word) &&
-	    budget_spend(marker->query->budget,
+	    budget_yield(marker->query->budget,
 		BUDGET_LOOKUP_STEPS + word.written.size)) {
 		uint32_t start = (uint32_t)(word.written.data - text.data);
 

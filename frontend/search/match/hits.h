@@ -1,7 +1,7 @@
 /*
  * hits - runs a query on a snapshot in steps, and yields its hits.
  *
- * A step takes at most one segment or document, so that queries can alternate.
+ * A step takes at most one segment or document. A long step pauses in between.
  */
 #ifndef FRONTEND_SEARCH_MATCH_HITS_H
 #define FRONTEND_SEARCH_MATCH_HITS_H

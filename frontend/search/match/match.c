@@ -94,7 +94,7 @@ add_kept_terms(const struct match *match, const struct query_node *node,
 		if (!kept_counts_find(match->kept, number++, &counts))
 			return false;
 		if (counts == NULL ||
-		    !budget_spend(match->query->budget, counts->doc_count))
+		    !budget_yield(match->query->budget, counts->doc_count))
 			continue;
 		for (uint32_t i = 0; i < counts->doc_count; i++)
 			doc_set_add_within(out, counts->docs[i], within);
@@ -135,24 +135,36 @@ add_keys(const struct match *match, const struct query_node *node,
 {
 	struct query_budget *budget = match->query->budget;
 	struct segment *segment = match_segment(match);
+	const struct doc_set *live = match->snapshot->parts[match->part].live;
 	struct doc_ref ref = {.part = match->part};
 	struct segment_record record;
+	size_t found_end = 0;
 
-	if (segment->indexed == match->snapshot->parts[match->part].live) {
-		for (size_t i = 0; i < node->keys.count; i++)
-			if (budget_spend(budget, BUDGET_LOOKUP_STEPS) &&
-			    segment_find_live(segment, node->keys.sorted[i],
-				&record, &budget->error))
-				doc_set_add_within(out, record.doc, within);
-		return;
-	}
-	for (; doc_set_find(within, &ref.doc); ref.doc++) {
+	while (found_end < node->keys.count &&
+	    budget_yield(budget, BUDGET_LOOKUP_STEPS) &&
+	    segment->indexed == live)
+		if (segment_find_live(segment, node->keys.sorted[found_end++],
+			&record, &budget->error))
+			doc_set_add_within(out, record.doc, within);
+	for (; found_end < node->keys.count && doc_set_find(within, &ref.doc) &&
+	     budget_yield(budget, BUDGET_LOOKUP_STEPS);
+	     ref.doc++) {
 		struct slice key = snapshot_key(match->snapshot, ref);
 
 		if (bsearch(&key, node->keys.sorted, node->keys.count,
 			sizeof(key), query_compare_keys) != NULL)
 			doc_set_add_within(out, ref.doc, within);
 	}
+}
+
+/* A range or a circle may test each document of the segment. */
+static size_t
+count_steps(const struct query_node *node, const struct doc_set *within)
+{
+	bool scans = node->kind == NODE_NUMBERS || node->kind == NODE_CIRCLE;
+
+	return BUDGET_LOOKUP_STEPS +
+	    (size_t)within->word_count * (scans ? 16 : 1);
 }
 
 static void
@@ -163,8 +175,7 @@ add_matches(const struct match *match, const struct query_node *node,
 	struct segment *segment = match_segment(match);
 	uint32_t first = 0;
 
-	if (!budget_spend(match->query->budget,
-		BUDGET_LOOKUP_STEPS + within->word_count) ||
+	if (!budget_yield(match->query->budget, count_steps(node, within)) ||
 	    !doc_set_find(within, &first))
 		return;
 	switch (node->kind) {

@@ -163,7 +163,7 @@ add_operands(const struct match *match, const struct query_node *node,
 		    node->kind == NODE_PHRASE ? count_words(node) : 1;
 		gather(match, node, docs, list);
 		if (operand->is_unsorted && list->room > 0 &&
-		    budget_spend(budget, SORT_STEPS * operand->count))
+		    budget_yield(budget, SORT_STEPS * operand->count))
 			qsort(operand->sorted, operand->count, sizeof(uint64_t),
 			    compare_occurrences);
 	}
@@ -233,7 +233,7 @@ is_near(const struct operand_list *list, struct nearness limits, uint32_t doc,
 	    (limits.has_slop ? limits.slop : UINT32_MAX);
 	bool is_last = false;
 
-	while (!is_last && budget_spend(budget, list->count))
+	while (!is_last && budget_yield(budget, list->count))
 		if (pass_window(list, limits.is_ordered, &is_last) <= width_max)
 			return true;
 	return false;

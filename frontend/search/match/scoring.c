@@ -248,7 +248,8 @@ score_terms(const struct scoring *scoring, const struct match *match,
     const struct query_node *node, const struct doc_set *within, float *out)
 {
 	for (uint32_t i = node->first_term;
-	     i < scoring->varying_count && scoring->terms[i].node == node;
+	     i < scoring->varying_count && scoring->terms[i].node == node &&
+	     budget_is_ok(match->query->budget);
 	     i++) {
 		const struct scored_term *term = &scoring->terms[i];
 		struct term_counts *fresh = NULL;
@@ -258,7 +259,7 @@ score_terms(const struct scoring *scoring, const struct match *match,
 			counts = fresh = term_counts_create(match->query,
 			    match->snapshot, match->part, node, term->term);
 		if (counts != NULL &&
-		    budget_spend(match->query->budget, counts->doc_count))
+		    budget_yield(match->query->budget, counts->doc_count))
 			(node->kind == NODE_TAGS ? add_tag_scores
 						 : add_word_scores)(
 			    scoring, term, counts, within, out);
@@ -284,7 +285,7 @@ add_best_scores(const struct scoring *scoring, const struct match *match,
 	if (node->kind == NODE_TAGS)
 		score_terms(scoring, match, node, within, best);
 	for (node = node->children;
-	     node != NULL && budget_spend(budget, count / 4);
+	     node != NULL && budget_yield(budget, count / 4);
 	     node = node->next) {
 		score_node(scoring, match, node, within, false, own);
 		for (size_t i = 0; i < count; i++) {
@@ -307,7 +308,7 @@ score_node(const struct scoring *scoring, const struct match *match,
 	struct doc_set *narrowed = NULL;
 
 	if (!node->is_scored ||
-	    !budget_spend(match->query->budget, within->word_count))
+	    !budget_yield(match->query->budget, within->word_count))
 		return;
 	if (match->query->scorer == SCORER_DISMAX &&
 	    (node->kind == NODE_OR || node->kind == NODE_TAGS)) {

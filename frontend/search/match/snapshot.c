@@ -1,5 +1,6 @@
 #include "frontend/search/match/snapshot.h"
 
+#include "common/base/mem.h"
 #include "frontend/search/source/field_values.h"
 #include "frontend/search/vector/vector_value.h"
 
@@ -40,6 +41,71 @@ snapshot_release(struct snapshot *snapshot)
 	buffer_deinit(&snapshot->value);
 }
 
+struct scratch_array {
+	void *data;
+	size_t size;
+};
+
+#define SCRATCH_ARRAY_COUNT 6U
+#define ZEROED_ARRAY_COUNT 2U
+
+/* Lists the used parts of the scratch, and returns their total size. */
+static size_t
+list_arrays(const struct snapshot *snapshot,
+    struct scratch_array out[SCRATCH_ARRAY_COUNT])
+{
+	struct match_scratch *scratch = snapshot->scratch;
+	size_t count = snapshot->scratch_documents;
+	size_t bytes = 0;
+
+	out[0] = (struct scratch_array){scratch->counts, count * sizeof(float)};
+	out[1] = (struct scratch_array){scratch->listed, count / 8};
+	out[2] = (struct scratch_array){scratch->typed_counts, out[0].size};
+	out[3] = (struct scratch_array){scratch->scores, out[0].size};
+	out[4] =
+	    (struct scratch_array){scratch->lengths, count * sizeof(uint16_t)};
+	out[5] = (struct scratch_array){scratch->docs, out[4].size};
+	for (size_t i = 0; i < SCRATCH_ARRAY_COUNT; i++)
+		bytes += out[i].size;
+	return bytes;
+}
+
+size_t
+snapshot_saved_bytes(const struct snapshot *snapshot)
+{
+	struct scratch_array arrays[SCRATCH_ARRAY_COUNT];
+
+	return list_arrays(snapshot, arrays);
+}
+
+void *
+snapshot_save(struct snapshot *snapshot)
+{
+	struct scratch_array arrays[SCRATCH_ARRAY_COUNT];
+	size_t bytes = list_arrays(snapshot, arrays);
+	uint8_t *saved = bytes > 0 ? mem_resize(NULL, bytes) : NULL;
+
+	for (size_t i = 0, at = 0; at < bytes; at += arrays[i++].size) {
+		memcpy(saved + at, arrays[i].data, arrays[i].size);
+		if (i < ZEROED_ARRAY_COUNT)
+			memset(arrays[i].data, 0, arrays[i].size);
+	}
+	return saved;
+}
+
+void
+snapshot_restore(struct snapshot *snapshot, void *saved)
+{
+	struct scratch_array arrays[SCRATCH_ARRAY_COUNT];
+	size_t bytes = list_arrays(snapshot, arrays);
+
+	for (size_t i = 0, at = 0; at < bytes; at += arrays[i++].size)
+		memcpy(arrays[i].data, (uint8_t *)saved + at, arrays[i].size);
+	mem_free(saved);
+	/* Another query may have read the store. */
+	snapshot->is_open = false;
+}
+
 bool
 snapshot_is_damaged(const struct snapshot *snapshot)
 {
@@ -69,6 +135,7 @@ snapshot_open(struct snapshot *snapshot, struct doc_ref ref)
 	struct query_budget *budget = snapshot->budget;
 	struct source *source = snapshot->source;
 
+	(void)budget_yield(budget, 0);
 	if (!snapshot->is_open || snapshot->open.part != ref.part ||
 	    snapshot->open.doc != ref.doc) {
 		struct slice key = snapshot_key(snapshot, ref);

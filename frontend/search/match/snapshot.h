@@ -1,7 +1,7 @@
 /*
  * snapshot - an index and its store at one moment, as a query reads them.
  *
- * The index may change between the steps of the query: the snapshot keeps its
+ * The index may change whenever the query pauses: the snapshot keeps its
  * segments, and the documents that were live in them.
  *
  * Failure  In the query's budget. A document that differs from what its segment
@@ -46,6 +46,7 @@ struct snapshot {
 	uint64_t document_count;
 	uint64_t word_count;
 	bool needs_lengths; /* scores depend on the counts of words */
+	uint32_t scratch_documents; /* this step uses the scratch for so many */
 	/* Private: */
 	struct column keys;
 	struct column sequences;
@@ -57,6 +58,14 @@ struct snapshot {
 void snapshot_take(
     struct snapshot *snapshot, struct segment *const *segments, size_t count);
 void snapshot_release(struct snapshot *snapshot);
+
+/*
+ * Before a pause: moves the used part of the scratch to new memory of
+ * snapshot_saved_bytes(), which snapshot_restore() takes.
+ */
+void *snapshot_save(struct snapshot *snapshot);
+void snapshot_restore(struct snapshot *snapshot, void *saved);
+size_t snapshot_saved_bytes(const struct snapshot *snapshot);
 
 bool snapshot_is_damaged(const struct snapshot *snapshot);
 
@@ -70,7 +79,7 @@ snapshot_segment(const struct snapshot *snapshot, struct doc_ref ref)
 struct slice snapshot_key(struct snapshot *snapshot, struct doc_ref ref);
 uint64_t snapshot_sequence(struct snapshot *snapshot, struct doc_ref ref);
 
-/* Opens the document in the source. */
+/* Opens the document in the source. May first pause, as budget_yield(). */
 bool snapshot_open(struct snapshot *snapshot, struct doc_ref ref);
 
 /* As field_load(). The value is borrowed until the next call. */

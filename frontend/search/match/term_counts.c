@@ -83,6 +83,33 @@ copy_counts(const struct counting *counting, bool has_times)
 	return counts;
 }
 
+/* Returns false if the counts are void, and leaves the scratch zeroed then. */
+static bool
+count_term(struct counting *counting, const struct query_node *node,
+    const struct query_term *term)
+{
+	struct match_scratch *scratch = counting->scratch;
+	const struct segment *segment = counting->lists.segment;
+	uint64_t file_bytes = segment->file_bytes;
+
+	counting->doc_count = 0;
+	counting->is_at_stem = counting->has_other_words = false;
+	term_lists_visit_typed(&counting->lists, node, term);
+	counting->typed_count = counting->doc_count;
+	counting->is_at_stem = true;
+	term_lists_visit_stem(&counting->lists, node, term);
+	/*
+	 * A file that vanishes ends count_list() in the middle of a list. One
+	 * that is written during a pause may repeat lists.
+	 */
+	if (budget_is_ok(counting->lists.query->budget) &&
+	    segment->file_bytes == file_bytes)
+		return true;
+	memset(scratch->counts, 0, sizeof(scratch->counts));
+	memset(scratch->listed, 0, sizeof(scratch->listed));
+	return false;
+}
+
 struct term_counts *
 term_counts_create(const struct query *query, struct snapshot *snapshot,
     uint32_t part, const struct query_node *node, const struct query_term *term)
@@ -96,16 +123,9 @@ term_counts_create(const struct query *query, struct snapshot *snapshot,
 	    .scratch = scratch};
 	struct term_counts *counts;
 
-	term_lists_visit_typed(&counting.lists, node, term);
-	counting.typed_count = counting.doc_count;
-	counting.is_at_stem = true;
-	term_lists_visit_stem(&counting.lists, node, term);
-	/* A file that vanishes ends count_list() in the middle of a list. */
-	if (!budget_is_ok(query->budget)) {
-		memset(scratch->counts, 0, sizeof(scratch->counts));
-		memset(scratch->listed, 0, sizeof(scratch->listed));
-		return NULL;
-	}
+	while (!count_term(&counting, node, term))
+		if (!budget_is_ok(query->budget))
+			return NULL;
 	if (counting.doc_count == 0)
 		return NULL;
 	counts = copy_counts(&counting, node->kind != NODE_TAGS);

@@ -52,7 +52,7 @@ get_list(
 {
 	struct entry_name name = {kind, state->field->number, suffix};
 
-	(void)budget_spend(
+	(void)budget_yield(
 	    state->budget, BUDGET_LOOKUP_STEPS + suffix.size / 16);
 	return segment_get(state->lists->segment, &name, &state->budget->error);
 }
@@ -90,19 +90,25 @@ fits_term(void *context, struct slice text)
 }
 
 static void
+pause_scan(void *context)
+{
+	(void)budget_yield(((struct expansion *)context)->budget, 0);
+}
+
+static void
 scan_terms(struct expansion *state)
 {
 	struct segment *segment = state->lists->segment;
 	struct segment_selection selection = {
 	    {.kind = SEGMENT_TERM, .field = state->field->number}, fits_term,
-	    yield_list, state};
+	    yield_list, state, &state->budget->must_pause, pause_scan};
 
 	buffer_clear(&state->copy, SIZE_MAX);
 	if (state->term->kind == TERM_PATTERN)
 		(void)term_pattern_append_prefix(
 		    &state->copy, state->term->text);
 	selection.prefix.suffix = buffer_slice(&state->copy);
-	(void)budget_spend(
+	(void)budget_yield(
 	    state->budget, BUDGET_LOOKUP_STEPS + segment->entries.count / 8);
 	segment_select(segment, &selection, &state->budget->error);
 }

@@ -3,6 +3,9 @@
  *
  * A word's list has occurrences, and a tag's has documents. A phrase yields one
  * list for each field, with the occurrences at which the phrase begins.
+ *
+ * The query may pause between two lists. If the segment gets its file then, a
+ * pattern or a fuzzy word may yield a list twice.
  */
 #ifndef FRONTEND_SEARCH_MATCH_TERM_LISTS_H
 #define FRONTEND_SEARCH_MATCH_TERM_LISTS_H

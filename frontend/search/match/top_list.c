@@ -94,7 +94,7 @@ partition(struct top_list *list, size_t start, size_t end)
 
 	swap(list, top_list_at(list, start + rng_below(&rng, end - start)),
 	    top_list_at(list, last));
-	for (size_t i = start; i < last && budget_spend(list->budget, 1); i++)
+	for (size_t i = start; i < last && budget_yield(list->budget, 1); i++)
 		if (precedes(list, i, last))
 			swap(list, top_list_at(list, i),
 			    top_list_at(list, start++));
@@ -118,7 +118,7 @@ sort_next_range(struct top_list *list)
 		u64_append(pivots, end);
 		end = partition(list, start, end);
 	}
-	if (budget_spend(list->budget, SORT_STEPS * (end - start)))
+	if (budget_yield(list->budget, SORT_STEPS * (end - start)))
 		qsort_r(top_list_at(list, start), end - start, list->item_bytes,
 		    list->compare, list->context);
 	list->sorted_end = end + 1;

@@ -220,7 +220,7 @@ split_chinese(struct lexer *lexer, const struct field_mask *mask,
 	/* The token has lost its escapes, and a parameter needs none. */
 	words_escape(text, &escaped);
 	rest = text = buffer_slice(&escaped);
-	while (budget_spend(lexer->query->budget, 1) &&
+	while (budget_yield(lexer->query->budget, 1) &&
 	    (word = words_take(&rest, true)).size > 0) {
 		buffer_clear(&lexer->token, SIZE_MAX);
 		words_append(word, &lexer->token);

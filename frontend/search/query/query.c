@@ -94,7 +94,7 @@ query_find_distance(const struct query *query, struct slice name)
 	const struct query_vector *vector = query->distances;
 
 	while (vector != NULL && !slice_equal(vector->name, name) &&
-	    budget_spend(query->budget, 1))
+	    budget_yield(query->budget, 1))
 		vector = vector->next;
 	return vector;
 }

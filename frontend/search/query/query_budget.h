@@ -16,6 +16,14 @@
 struct query_memory {
 	size_t bytes;
 	size_t bytes_max;
+	size_t paused_bytes; /* the part of `bytes` that pauses take */
+};
+
+/* How a query lets others run in the middle of a step. */
+struct query_pacer {
+	const uint64_t *pause_ns; /* the time to do so; NULL: never */
+	void (*pause)(void *context);
+	void *context;
 };
 
 struct query_budget {
@@ -26,6 +34,9 @@ struct query_budget {
 	size_t steps; /* since the clock was read */
 	struct query_memory *shared;
 	size_t bytes; /* this query's part */
+	size_t *request_bytes; /* that of its whole MULTI; may be NULL */
+	struct query_pacer pacer;
+	bool must_pause; /* the next budget_yield() does */
 	struct arena memory;
 };
 
@@ -50,9 +61,23 @@ bool budget_is_late(const struct query_budget *budget);
 bool budget_spend(struct query_budget *budget, size_t steps);
 bool budget_charge(struct query_budget *budget, size_t bytes);
 
+/*
+ * Like budget_spend(), but other queries and indexing may run meanwhile. So the
+ * callers must not be using anything that is borrowed from a segment, the store,
+ * a stemmer or a cursor, nor be inside a visitor of those.
+ */
+bool budget_yield(struct query_budget *budget, size_t steps);
+
+/*
+ * Charges the memory that a pause takes. All pauses together may have half of
+ * the shared memory, so that short queries find room.
+ */
+bool budget_charge_pause(struct query_budget *budget, size_t bytes);
+void budget_refund_pause(struct query_budget *budget, size_t bytes);
+
 void budget_refund(struct query_budget *budget, size_t bytes);
 
-/* Returns how much more the query could charge if it ran alone. */
+/* Returns how much more the query could charge if its request ran alone. */
 size_t budget_room(const struct query_budget *budget);
 
 /* These last as long as the query, and succeed even if the budget fails. */

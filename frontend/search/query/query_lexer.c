@@ -27,7 +27,7 @@ lexer_fail(struct lexer *lexer, const char *what)
 static void
 skip_blanks(struct lexer *lexer)
 {
-	if (!budget_spend(lexer->query->budget, 1))
+	if (!budget_yield(lexer->query->budget, 1))
 		lexer->rest.size = 0;
 	while (lexer->rest.size > 0 && isspace(lexer->rest.data[0]))
 		lexer->rest = text_behind(lexer->rest, 1);
@@ -47,7 +47,7 @@ has_meaning(const struct lexer *lexer)
 		return lexer->query->dialect > 1 &&
 		    (rest.data == lexer->text.data ||
 			!isalnum(rest.data[-1])) &&
-		    budget_spend(lexer->query->budget, rest.size / 16) &&
+		    budget_yield(lexer->query->budget, rest.size / 16) &&
 		    lexer_quoted_size(rest) > 0;
 	return memchr(operators, byte, sizeof(operators) - 1) != NULL ||
 	    words_span(rest) > 0 || text_take(&rest, "=>");
@@ -144,7 +144,7 @@ lexer_find_parameter(struct lexer *lexer, struct slice name)
 
 	for (size_t i = 0; i + 1 < parameters->count; i += 2)
 		if (slice_equal(parameters->next[i], name)) {
-			(void)budget_spend(
+			(void)budget_yield(
 			    budget, i + parameters->next[i + 1].size);
 			return parameters->next[i + 1];
 		}
@@ -230,7 +230,7 @@ lexer_take_field(struct lexer *lexer)
 	const struct index_field *field =
 	    definition_find_field(definition, lexer_take_name(lexer));
 
-	(void)budget_spend(lexer->query->budget, definition->field_count);
+	(void)budget_yield(lexer->query->budget, definition->field_count);
 	if (field != NULL)
 		return field;
 	lexer->rest = start;

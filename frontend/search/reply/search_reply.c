@@ -20,7 +20,7 @@ reply_resolve_field(const struct query *query, struct slice identifier)
 	struct error cause;
 	size_t before;
 
-	if (!budget_spend(budget, query->definition->field_count) ||
+	if (!budget_yield(budget, query->definition->field_count) ||
 	    known != NULL)
 		return known;
 	/*
@@ -110,7 +110,15 @@ write_field(void *context, struct slice name, struct slice value)
 
 	if (!writer->has_name(writer->context, name))
 		reply_add_pair(writer->reply, name, value);
-	return budget_is_ok(writer->reply->budget);
+	return budget_spend(writer->reply->budget, BUDGET_LOOKUP_STEPS);
+}
+
+static void
+pause_between_pages(void *context)
+{
+	const struct document_writer *writer = context;
+
+	(void)budget_yield(writer->reply->budget, 0);
 }
 
 void
@@ -126,8 +134,8 @@ reply_add_document(struct search_reply *reply, const struct query *query,
 		return;
 	json = source->json;
 	if (!source->is_json)
-		source->visit_fields(
-		    source, write_field, &writer, &reply->budget->error);
+		source->visit_fields(source, write_field, pause_between_pages,
+		    &writer, &reply->budget->error);
 	else if (!query_loads_arrays(query) ||
 	    snapshot_load(snapshot, ref, &whole_document, true, &json) !=
 		LOADED_NOTHING)

@@ -136,6 +136,7 @@ struct file_read {
 	segment_visitor *visit;
 	void *context;
 	const struct segment_selection *selection;
+	struct buffer next_name; /* where a paused selection continues */
 };
 
 static void
@@ -305,10 +306,18 @@ select_from_file(void *context, struct error *err)
 
 	read->iterator = it;
 	table_iterator_defer_values(it);
-	for (status = iterator_seek(it, prefix, err);
-	     status == STATUS_OK && read->err->code == STATUS_OK && it->valid &&
-	     slice_starts_with(entry->key, prefix);
+	status = iterator_seek(it,
+	    buffer_size(&read->next_name) > 0 ? buffer_slice(&read->next_name)
+					      : prefix,
+	    err);
+	buffer_clear(&read->next_name, SIZE_MAX);
+	for (; status == STATUS_OK && read->err->code == STATUS_OK &&
+	     it->valid && slice_starts_with(entry->key, prefix);
 	     status = iterator_next(it, err)) {
+		if (*selection->must_pause) {
+			buffer_append_slice(&read->next_name, entry->key);
+			break;
+		}
 		if (!selection->accepts(selection->context,
 			text_behind(entry->key, ENTRY_HEAD_BYTES)))
 			continue;
@@ -330,17 +339,29 @@ segment_select(struct segment *segment,
 	const struct map_entry *entry;
 	size_t position = 0;
 
-	if (segment->file_bytes > 0 && err->code == STATUS_OK) {
-		read_file(&read, select_from_file);
-		iterator_close(read.iterator);
-	}
-	while (err->code == STATUS_OK &&
-	    (entry = entry_map_find_prefixed(
-		 &segment->entries, &selection->prefix, &position)) != NULL)
+	while (segment->file_bytes == 0 && err->code == STATUS_OK) {
+		if (*selection->must_pause) {
+			selection->pause(selection->context);
+			continue;
+		}
+		entry = entry_map_find_prefixed(
+		    &segment->entries, &selection->prefix, &position);
+		if (entry == NULL)
+			return;
 		if (selection->accepts(
 			selection->context, map_entry_suffix(entry)))
 			selection->visit(
 			    selection->context, map_entry_list(entry));
+	}
+	while (err->code == STATUS_OK) {
+		read.iterator = NULL;
+		read_file(&read, select_from_file);
+		iterator_close(read.iterator);
+		if (buffer_size(&read.next_name) == 0)
+			break;
+		selection->pause(selection->context);
+	}
+	buffer_deinit(&read.next_name);
 }
 
 uint8_t *

@@ -127,9 +127,15 @@ struct segment_selection {
 	bool (*accepts)(void *context, struct slice suffix);
 	void (*visit)(void *context, struct slice list);
 	void *context;
+	/* While that is true, pause() is called, which may use any segment. */
+	const bool *must_pause;
+	void (*pause)(void *context);
 };
 
-/* Visits their lists in any order. Other long lists are not read. */
+/*
+ * Visits their lists in any order. Other long lists are not read. If the segment
+ * gets its file during a pause, the visits begin again.
+ */
 void segment_select(struct segment *segment,
     const struct segment_selection *selection, struct error *err);
 

@@ -26,11 +26,15 @@ struct source {
 	/* Returns false if the key is absent, or has another type. */
 	bool (*open)(
 	    struct source *source, struct slice key, struct error *err);
-	/* These two read the open hash. The visitor returns false to stop. */
+	/*
+	 * These two read the open hash. The visitor returns false to stop.
+	 * Other sources may read the store during between_pages().
+	 */
 	bool (*find_field)(struct source *source, struct slice name,
 	    struct slice *value, struct error *err);
 	void (*visit_fields)(struct source *source, source_field_visitor *visit,
-	    void *context, struct error *err);
+	    void (*between_pages)(void *context), void *context,
+	    struct error *err);
 	bool is_json; /* the type that open() accepts: else hashes */
 	/* Of the open document: */
 	struct document_version version;

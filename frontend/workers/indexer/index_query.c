@@ -145,7 +145,7 @@ take_reply(struct index_query *query)
 
 /* A damaged segment, and a lack of memory that other queries hold, pass. */
 bool
-index_query_finish(struct index_query *query, bool may_wait_for_memory)
+index_query_finish(struct index_query *query)
 {
 	const struct query_budget *budget = &query->command.budget;
 	enum status code = budget->error.code;
@@ -158,8 +158,7 @@ index_query_finish(struct index_query *query, bool may_wait_for_memory)
 	/* The index has missed a change, so it may have missed others too. */
 	if (code == STATUS_CONFLICT)
 		index_distrust(query->answering, &budget->error);
-	if ((is_damaged || (code == STATUS_LIMITED && may_wait_for_memory)) &&
-	    !budget_is_late(budget))
+	if ((is_damaged || code == STATUS_LIMITED) && !budget_is_late(budget))
 		return false;
 	if (code == STATUS_OK)
 		take_reply(query);

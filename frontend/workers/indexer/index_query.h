@@ -36,7 +36,7 @@ void index_query_take_snapshot(struct index_query *query, uint64_t waited_ms);
  * Takes the reply or the error of a command that has ended. Returns false if
  * the error may pass, so that the request should be sent again.
  */
-bool index_query_finish(struct index_query *query, bool may_wait_for_memory);
+bool index_query_finish(struct index_query *query);
 
 /* These end the query with an error. `following` is that of the last round. */
 void index_query_fail(

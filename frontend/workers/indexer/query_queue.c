@@ -4,6 +4,7 @@
 #include "common/base/memory_budget.h"
 #include "common/ipc/ipc_server.h"
 #include "common/lsm/view/view_reader.h"
+#include "common/os/fiber.h"
 #include "frontend/workers/indexer/query_start.h"
 
 #define QUERY_BYTES_MAX ((size_t)512 << 20)
@@ -19,7 +20,13 @@ struct queued_request {
 	struct arena memory;
 	uint64_t begun_ms;
 	uint64_t parsed_ms; /* the time that parsing its queries has taken */
+	bool is_parsing; /* its last slice has not sufficed for that */
 	bool is_running;
+	bool is_abandoned;
+	uint64_t slice_end_ns;
+	struct command_turn turn; /* has a fiber in a slice, and in a pause */
+	struct index_query *current; /* the query that the fiber works on */
+	size_t bytes; /* of all its budgets */
 	struct index_query *queries; /* several for a MULTI */
 	size_t count;
 	size_t done_count; /* the first queries, which all have their reply */
@@ -45,9 +52,47 @@ query_queue_read_budget(struct query_queue *queue)
 	queue->cursors.bytes_max = queue->memory.bytes_max / 2;
 }
 
+/* Returns false if the request has paused in the middle of a step. */
+static bool
+run_fiber(struct queued_request *request, void (*run)(void *request))
+{
+	struct query_queue *queue = request->queue;
+	struct command_turn *turn = &request->turn;
+
+	/* A step that is shorter than a slice need not pause. */
+	request->slice_end_ns = clock_monotonic_ns(&clock_system) + SLICE_NS;
+	turn->pause_ns = request->slice_end_ns + SLICE_NS;
+	if (turn->fiber != NULL) {
+		if (!fiber_resume(turn->fiber))
+			return false;
+	} else {
+		turn->fiber = queue->spare_fiber;
+		queue->spare_fiber = NULL;
+		if (!fiber_start(turn->fiber, run, request))
+			return false;
+	}
+	fiber_close(queue->spare_fiber);
+	queue->spare_fiber = turn->fiber;
+	turn->fiber = NULL;
+	return true;
+}
+
+/* A paused request must still return from its step, which frees its memory. */
+static void
+abandon(struct queued_request *request)
+{
+	request->is_abandoned = true;
+	if (request->turn.fiber != NULL)
+		budget_fail(&request->current->command.budget,
+		    "ERR the query was abandoned");
+}
+
 static void
 close_request(struct queued_request *request)
 {
+	abandon(request);
+	while (request->turn.fiber != NULL)
+		(void)run_fiber(request, NULL);
 	for (size_t i = 0; i < request->count; i++)
 		index_query_deinit(&request->queries[i]);
 	mem_free(request->queries);
@@ -70,6 +115,7 @@ query_queue_deinit(struct query_queue *queue)
 	}
 	cursors_expire(&queue->cursors, UINT64_MAX);
 	mem_free(queue->scratch);
+	fiber_close(queue->spare_fiber);
 }
 
 static void
@@ -89,6 +135,7 @@ query_queue_add(
 	request->queue = queue;
 	request->ipc = ipc;
 	request->replies.shared = &queue->memory;
+	request->replies.request_bytes = &request->bytes;
 	if (!search_requests_decode(payload, &request->memory, &decoded)) {
 		answer(request, STATUS_INVALID,
 		    slice_of_string("a malformed query"));
@@ -118,54 +165,93 @@ waited_ms(const struct queued_request *request)
 	return clock_monotonic_ms(&clock_system) - request->begun_ms;
 }
 
-/* A MULTI would wait in vain for the memory that its own replies hold. */
 static void
 finish_query(struct queued_request *request, struct index_query *query)
 {
-	if (!index_query_finish(query,
-		query->command.budget.bytes <= budget_room(&request->replies)))
+	if (!index_query_finish(query))
 		answer(request, STATUS_BUSY, SLICE_EMPTY);
 }
 
-/* Starting */
+static bool
+is_slice_over(const struct queued_request *request)
+{
+	return request->is_abandoned ||
+	    clock_monotonic_ns(&clock_system) >= request->slice_end_ns;
+}
+
+/* Parsing */
+
+static struct index *
+find_index(
+    const struct queued_request *request, const struct index_query *query)
+{
+	const struct search_request *wanted = query->request;
+
+	return index_catalog_find(request->queue->follower->catalog,
+	    wanted->database, wanted->index, wanted->definition_hash);
+}
 
 static void
 prepare_query(struct queued_request *request, struct index_query *query,
     struct index *index)
 {
-	uint64_t start_ms = clock_monotonic_ms(&clock_system);
 	struct query_queue *queue = request->queue;
 
 	if (queue->scratch == NULL)
 		queue->scratch = mem_new(sizeof(*queue->scratch));
+	request->current = query;
 	index_query_prepare(query, index,
 	    (struct command_setup){.source = &request->source.source,
 		.clock = &clock_system,
 		.begun_ms = request->begun_ms,
 		.parsed_ms = request->parsed_ms,
 		.memory = &queue->memory,
+		.request_bytes = &request->bytes,
+		.turn = &request->turn,
 		.scratch = queue->scratch,
 		.cursors = &queue->cursors});
-	request->parsed_ms += clock_monotonic_ms(&clock_system) - start_ms;
+	request->parsed_ms += query->command.parse_ms;
+	if (!budget_is_ok(&query->command.budget))
+		finish_query(request, query);
 }
 
+/* Runs on the fiber. `is_parsing` stays set unless it gets to the end. */
+static void
+parse_queries(void *context)
+{
+	struct queued_request *request = context;
+	bool has_parsed = false;
+
+	request->is_parsing = true;
+	for (size_t i = 0; i < request->count && request->ipc != NULL; i++) {
+		struct index_query *query = &request->queries[i];
+		struct index *index = query->has_reply || query->index != NULL
+		    ? NULL
+		    : find_index(request, query);
+
+		if (index == NULL)
+			continue;
+		if (has_parsed && is_slice_over(request))
+			return;
+		prepare_query(request, query, index);
+		has_parsed = true;
+	}
+	request->is_parsing = false;
+}
+
+/* Starting */
+
+/* The index may have been created or replaced while a query was parsed. */
 static void
 check_definition(struct queued_request *request, struct index_query *query)
 {
-	const struct follower *follower = request->queue->follower;
-	const struct search_request *wanted = query->request;
-	struct index *index = index_catalog_find(follower->catalog,
-	    wanted->database, wanted->index, wanted->definition_hash);
+	struct index *index = find_index(request, query);
 
-	if (query->index == NULL && index != NULL)
-		prepare_query(request, query, index);
 	query->is_ready = false;
-	if (!budget_is_ok(&query->command.budget))
-		finish_query(request, query);
-	else if (index == NULL && follower->failure.code == STATUS_OK)
-		answer(request, STATUS_CONFLICT, SLICE_EMPTY);
-	else if (index != NULL)
+	if (index != NULL && index == query->index)
 		index_query_choose_index(query);
+	else if (request->queue->follower->failure.code == STATUS_OK)
+		answer(request, STATUS_CONFLICT, SLICE_EMPTY);
 }
 
 static uint64_t
@@ -317,10 +403,11 @@ count_reply(struct queued_request *request)
 		send_replies(request);
 }
 
+/* Runs on the fiber. */
 static void
-run_slice(struct queued_request *request)
+run_steps(void *context)
 {
-	uint64_t until_ns = clock_monotonic_ns(&clock_system) + SLICE_NS;
+	struct queued_request *request = context;
 
 	while (request->ipc != NULL) {
 		struct index_query *query =
@@ -328,16 +415,44 @@ run_slice(struct queued_request *request)
 
 		if (query->has_reply) {
 			count_reply(request);
-		} else if (clock_monotonic_ns(&clock_system) >= until_ns) {
-			if (ipc_request_is_orphan(request->ipc))
-				answer(request, STATUS_SHUTDOWN, SLICE_EMPTY);
+		} else if (is_slice_over(request)) {
 			return;
 		} else {
+			request->current = query;
 			(void)index_aim(query->index, &request->source);
 			if (search_command_step(&query->command))
 				finish_query(request, query);
 		}
 	}
+}
+
+static bool
+has_work(const struct queued_request *request)
+{
+	return request->is_parsing || request->is_running;
+}
+
+static void
+serve_request(struct queued_request *request)
+{
+	struct query_queue *queue = request->queue;
+
+	if (request->turn.fiber == NULL && queue->spare_fiber == NULL &&
+	    (queue->spare_fiber = fiber_create()) == NULL) {
+		answer(request, STATUS_BUSY, SLICE_EMPTY);
+		return;
+	}
+	if (!request->is_running && run_fiber(request, parse_queries) &&
+	    !request->is_parsing && request->ipc != NULL)
+		try_start(request);
+	if (request->is_running)
+		(void)run_fiber(request, run_steps);
+	if (request->ipc == NULL || !has_work(request) ||
+	    !ipc_request_is_orphan(request->ipc))
+		return;
+	abandon(request);
+	if (request->turn.fiber == NULL)
+		answer(request, STATUS_SHUTDOWN, SLICE_EMPTY);
 }
 
 /*
@@ -350,27 +465,24 @@ query_queue_run(struct query_queue *queue)
 	uint64_t until_ns = clock_monotonic_ns(&clock_system) + TURN_NS;
 	struct request_list served = TAILQ_HEAD_INITIALIZER(served);
 	struct queued_request *next;
-	bool is_running = false;
+	bool is_busy = false;
 
 	queue->turn++;
 	for (struct queued_request *request = TAILQ_FIRST(&queue->queries);
 	     request != NULL; request = next) {
 		next = TAILQ_NEXT(request, link);
-		if (!request->is_running)
-			try_start(request);
-		else if (is_running &&
+		if (has_work(request) && is_busy &&
 		    clock_monotonic_ns(&clock_system) >= until_ns)
 			continue;
-		if (request->is_running)
-			run_slice(request);
+		serve_request(request);
 		TAILQ_REMOVE(&queue->queries, request, link);
 		if (request->ipc == NULL) {
 			close_request(request);
 			continue;
 		}
-		is_running |= request->is_running;
+		is_busy |= has_work(request);
 		TAILQ_INSERT_TAIL(&served, request, link);
 	}
 	TAILQ_CONCAT(&queue->queries, &served, link);
-	return is_running;
+	return is_busy;
 }

@@ -1,7 +1,12 @@
 /*
  * query_queue - the requests of the frontends, from their arrival to the reply.
  *
- *   arrived --a round--> waiting --its indexes are current--> running --> reply
+ *   arrived --a round--> parsing --> waiting --its indexes are current-->
+ *   running --> reply
+ *
+ * A request is parsed and run in slices, on a fiber. It keeps the fiber only
+ * while it is paused in the middle of a step. It ends within a slice or two
+ * once its frontend has closed the connection.
  *
  * The queries of a MULTI are one request. They take their snapshots together,
  * and then run one after the other.
@@ -15,6 +20,7 @@
 #include "frontend/search/command/cursors.h"
 #include "frontend/workers/indexer/follower.h"
 
+struct fiber;
 struct ipc_request;
 
 struct query_queue {
@@ -22,6 +28,7 @@ struct query_queue {
 	struct query_memory memory;
 	struct cursors cursors;
 	struct match_scratch *scratch; /* made for the first query */
+	struct fiber *spare_fiber; /* or NULL */
 	TAILQ_HEAD(request_list, queued_request) queries;
 	uint64_t turn;
 };

@@ -109,8 +109,8 @@ find_field(struct source *source, struct slice name, struct slice *value,
 }
 
 static void
-visit_fields(struct source *source, source_field_visitor *visit, void *context,
-    struct error *err)
+visit_fields(struct source *source, source_field_visitor *visit,
+    void (*between_pages)(void *context), void *context, struct error *err)
 {
 	struct store_source *self = (struct store_source *)source;
 	struct buffer memory = {0};
@@ -129,6 +129,8 @@ visit_fields(struct source *source, source_field_visitor *visit, void *context,
 		    &cause, err);
 		while (goes_on && value_page_next(&page, &element))
 			goes_on = visit(context, element.member, element.value);
+		if (goes_on && page.next < VALUE_CURSOR_END)
+			between_pages(context);
 	}
 	buffer_deinit(&memory);
 }

@@ -128,6 +128,7 @@ small_index_begin_words(struct small_index *index,
 		.source = &index->source,
 		.clock = &clock,
 		.memory = &index->query_memory,
+		.turn = index->turn,
 		.scratch = &index->scratch,
 		.cursors = &index->cursors});
 	snapshot_take(&out->snapshot, &index->segment, 1);

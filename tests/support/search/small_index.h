@@ -17,6 +17,7 @@ struct small_index {
 	struct segment *segment;
 	struct query_memory query_memory;
 	struct match_scratch scratch;
+	const struct command_turn *turn; /* for the next command; or NULL */
 	struct cursors cursors;
 	struct search_request request;
 	struct slice words[SMALL_INDEX_WORDS_MAX];
