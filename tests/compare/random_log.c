@@ -1,9 +1,9 @@
 /*
  * random_log - writes a log of random batches, for replay_log.
  *
- *     random_log FILE SEED COMMANDS [apply-v2]
+ *     random_log FILE SEED COMMANDS [apply-v2|apply-v3|apply-v4]
  *
- * The log has each batch after its size in 4 bytes. Without `apply-v2`, release
+ * The log has each batch after its size in 4 bytes. Without an option, release
  * 0.4.0 can apply it. The program applies each batch itself, so that the next
  * one can depend on the data. It prints how often each situation has occurred.
  */
@@ -606,7 +606,7 @@ main(int argc, char **argv)
 
 	if (argc < 4 || (file = fopen(argv[1], "wb")) == NULL) {
 		fputs("usage: random_log FILE SEED COMMANDS "
-		      "[apply-v2|apply-v3]\n",
+		      "[apply-v2|apply-v3|apply-v4]\n",
 		    stderr);
 		return 64;
 	}
@@ -621,8 +621,10 @@ main(int argc, char **argv)
 	/* Revisions before 0.5.0 differ on long strings with both features. */
 	send_alone(
 	    is_apply_v2 ? command_enable_apply_v2() : command_enable_chunks());
-	if (is_apply_v2 && strcmp(argv[4], "apply-v3") == 0)
+	if (is_apply_v2 && strcmp(argv[4], "apply-v2") != 0)
 		enable_apply_v3();
+	if (is_apply_v2 && strcmp(argv[4], "apply-v4") == 0)
+		send_alone(command_enable_apply_v4());
 	while (command_count < command_count_max) {
 		now_ms += random_below(20);
 		/* Distant deadlines pass, and so does the writer's. */

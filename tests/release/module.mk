@@ -51,7 +51,7 @@ deps-s3-servers: deps-s3
 	@./tests/support/s3_servers.sh $(S3_SERVERS)
 
 deps-releases: deps-upgrade
-	@for release in 0.1.0 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0; do \
+	@for release in 0.1.0 0.2.0 0.3.0 0.4.0 0.5.0 0.6.0 0.7.0; do \
 	    ./tests/support/nodes/released.sh $$release || exit; done
 
 # The packages replace an installation of this release from the source.
