@@ -295,6 +295,7 @@ struct session {
 	/* The SELECT, MULTI or queued commands that are not charged yet. */
 	uint64_t prelude_requests;
 	uint64_t prelude_bytes;
+	bool has_allowance; /* for the rest of a bridge's request */
 	uint64_t allowance_due_ns; /* of a request over the limits; or 0 */
 	struct loop_timer *allowance_timer; /* usually NULL */
 	struct paced_session *paced; /* write_pacing.h; usually NULL */

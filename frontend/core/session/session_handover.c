@@ -10,7 +10,7 @@
  *                  owner_wait_ms owner_wait_end request arrived_ns delayed_ns
  *                  delayed_end held_place held_ns busy_link next_write
  *                  has_yielded output_wait_end_ns spent_turn_ns paced
- *   never passed   is_bridge
+ *   never passed   is_bridge has_allowance
  *   of the stop    spared_since_ms slow_since_ms is_passed
  */
 #include "frontend/core/session/session_handover.h"

@@ -32,6 +32,7 @@ session_limits_leave(struct session *session)
 	client_limits_leave(session->user);
 	session->address = session->user = NULL;
 	session->allowance_due_ns = 0;
+	session->has_allowance = false;
 }
 
 void
@@ -95,9 +96,13 @@ session_limits_check(struct session *session, struct error *err)
 	struct client_use *use = use_of(session);
 	uint64_t now_ns = loop_now_ns(front->loop);
 
-	if (client_limits_check(&front->client_limits, use, now_ns, err) ==
-	    STATUS_OK)
+	if (session->has_allowance ||
+	    client_limits_check(&front->client_limits, use, now_ns, err) ==
+		STATUS_OK) {
+		/* A pipeline over HTTP is one request, and is retried as one. */
+		session->has_allowance = session->is_bridge;
 		return LIMITS_ALLOW;
+	}
 	/* The time is fixed, or the client's other requests could put it off. */
 	if (session->allowance_due_ns == 0)
 		session->allowance_due_ns = client_limits_due_ns(use);
