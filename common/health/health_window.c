@@ -21,6 +21,14 @@ health_wait_sample(struct health_wait *wait, bool is_waiting, uint64_t progress)
 	return wait->waited_ms;
 }
 
+void
+health_window_reset(struct health_window *window, struct health_counts totals)
+{
+	*window = (struct health_window){0};
+	for (unsigned i = 0; i < HEALTH_WINDOW_S; i++)
+		window->totals[i] = totals;
+}
+
 struct health_figures
 health_window_sample(struct health_window *window, struct health_counts totals)
 {

@@ -45,6 +45,10 @@ struct health_window {
 	uint64_t failing_ms;
 };
 
+/* Forgets all failures so far. */
+void
+health_window_reset(struct health_window *window, struct health_counts totals);
+
 /* Returns all figures except `waited_ms`. */
 struct health_figures
 health_window_sample(struct health_window *window, struct health_counts totals);

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/base/failure_timeout.h"
 #include "common/base/version.h"
 #include "common/revision/revision.h"
 #include "config/value.h"
@@ -12,6 +13,11 @@
 #include "frontend/kvctl/cli/verbs.h"
 
 #define TIMEOUT_MS_DEFAULT 30000
+/*
+ * KV.STATUS replies within 3 s. A longer wait would outlast a frontend that
+ * hangs, and report its successor as healthy.
+ */
+#define REMOTE_STATUS_TIMEOUT_MS failure_timeout(SILENCE_OF_WORKER, 4000)
 
 /* The option that is neither common nor the verb's; OPTION_COUNT if none. */
 static enum option
@@ -91,6 +97,15 @@ note_line_ends(const struct arguments *arguments)
 	}
 }
 
+/* These verbs ask another node only with an explicit --endpoint. */
+static bool
+is_local_by_default(const struct verb *verb)
+{
+	return verb->run == kvctl_status || verb->run == kvctl_doctor ||
+	    verb->run == kvctl_cluster_status ||
+	    verb->run == kvctl_worker_list || verb->run == kvctl_index_list;
+}
+
 /* Takes the settings that all verbs share. */
 static enum exit_code
 prepare(struct kvctl *kvctl)
@@ -100,7 +115,10 @@ prepare(struct kvctl *kvctl)
 	struct error err;
 
 	kvctl->data_dir = options[OPTION_DATA_DIR];
-	kvctl->timeout_ms = TIMEOUT_MS_DEFAULT;
+	kvctl->timeout_ms =
+	    is_local_by_default(kvctl->verb) && options[OPTION_ENDPOINT] != NULL
+	    ? REMOTE_STATUS_TIMEOUT_MS
+	    : TIMEOUT_MS_DEFAULT;
 	if (options[OPTION_TIMEOUT] != NULL &&
 	    (value_parse_seconds(options[OPTION_TIMEOUT], &kvctl->timeout_ms,
 		 &err) != STATUS_OK ||
@@ -132,15 +150,6 @@ prepare(struct kvctl *kvctl)
 		    "--output takes text or json, not %s; see kvctl --help",
 		    options[OPTION_OUTPUT]);
 	return EXIT_DONE;
-}
-
-/* These verbs ask another node only with an explicit --endpoint. */
-static bool
-is_local_by_default(const struct verb *verb)
-{
-	return verb->run == kvctl_status || verb->run == kvctl_doctor ||
-	    verb->run == kvctl_cluster_status ||
-	    verb->run == kvctl_worker_list || verb->run == kvctl_index_list;
 }
 
 static bool

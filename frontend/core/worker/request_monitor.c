@@ -4,6 +4,7 @@
 #include "common/worker/worker.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/store/reads.h"
+#include "frontend/core/store/write_status.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/write_client/write_client.h"
 
@@ -42,17 +43,37 @@ sample_writes(struct front *front)
 	return figures;
 }
 
+/*
+ * Once a leader, storaged or disk space is back, what happened without it says
+ * nothing about the node. A load balancer need not wait for the window to pass.
+ */
+static void
+forget_ended_outage(struct front *front)
+{
+	struct request_monitor *monitor = &front->monitor;
+	bool is_refusing =
+	    write_status_refuses(front->write_status, loop_now_ms(front->loop));
+
+	if (monitor->was_refusing && !is_refusing) {
+		health_window_reset(&monitor->reads, front->tally.reads);
+		health_window_reset(&monitor->writes, front->tally.writes);
+		monitor->barrier = monitor->store = (struct health_wait){0};
+	}
+	monitor->was_refusing = is_refusing;
+}
+
 void
 request_monitor_sample(struct front *front, bool has_view)
 {
 	struct request_monitor *monitor = &front->monitor;
-	const struct health_figures figures[HEALTH_CLASSES] = {
-	    [HEALTH_READS] = sample_reads(front, has_view),
-	    [HEALTH_WRITES] = sample_writes(front),
-	    [HEALTH_SCRIPTS].waited_ms = health_wait_sample(&monitor->scripts,
-		monitor->has_scripts, monitor->script_reply_count),
-	};
+	struct health_figures figures[HEALTH_CLASSES] = {0};
 
+	forget_ended_outage(front);
+	figures[HEALTH_READS] = sample_reads(front, has_view);
+	figures[HEALTH_WRITES] = sample_writes(front);
+	figures[HEALTH_SCRIPTS].waited_ms =
+	    health_wait_sample(&monitor->scripts, monitor->has_scripts,
+		monitor->script_reply_count);
 	/* The page of a frontend that drains belongs to its successor. */
 	if (front->stage != FRONT_SERVES)
 		return;

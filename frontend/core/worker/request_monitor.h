@@ -18,6 +18,7 @@ struct request_monitor {
 	/* The script client sets these two: */
 	bool has_scripts; /* that are queued or running */
 	uint64_t script_reply_count; /* of the script workers */
+	bool was_refusing; /* the node took no writes at the last sample */
 	uint64_t view_count; /* samples at which the view was open */
 	struct health_wait view;
 	struct health_wait barrier;

@@ -3,11 +3,17 @@
 #include <nng/nng.h>
 #include <nng/protocol/reqrep0/req.h>
 #include <nng/supplemental/util/platform.h>
+#include <limits.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/un.h>
+#include <unistd.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/ipc/ipc_socket.h"
 #include "common/os/path.h"
 #include "common/os/sleep.h"
 #include "frontend/client/moment.h"
@@ -26,6 +32,26 @@ static void
 on_gone(nng_pipe pipe, nng_pipe_ev event, void *context)
 {
 	nng_aio_cancel(context);
+}
+
+/*
+ * Returns true if a process listens, but sends no handshake in time. nng_dial()
+ * would wait 10 s for it, whatever the timeout.
+ */
+static bool
+listener_hangs(const char *path, uint64_t timeout_ms)
+{
+	struct pollfd peer = {.events = POLLIN};
+	struct sockaddr_un address;
+	struct error ignored;
+	bool hangs;
+
+	if (ipc_socket_address(path, &address, &ignored) != STATUS_OK ||
+	    (peer.fd = ipc_socket_connect(&address)) < 0)
+		return false;
+	hangs = poll(&peer, 1, (int)u64_min(timeout_ms, INT_MAX)) == 0;
+	close(peer.fd);
+	return hangs;
 }
 
 static enum status
@@ -201,6 +227,10 @@ sink_ask(const struct kvctl *kvctl, uint64_t timeout_ms, enum ipc_type type,
 		return control_no_node(runtime, err);
 	if (type == IPC_CLUSTER && check_cluster(runtime, err) != STATUS_OK)
 		return err->code;
+	if (type == IPC_STATUS && listener_hangs(path, timeout_ms))
+		return error_set(err, STATUS_UNKNOWN,
+		    "timed out waiting for the node, whose storaged or "
+		    "replicator hangs");
 	/* Those two can be asked again, whatever became of them. */
 	return ask(path, timeout_ms, message_new(type, payload),
 	    type == IPC_STATUS || type == IPC_CLUSTER, answer, err);

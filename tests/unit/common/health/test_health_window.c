@@ -69,6 +69,19 @@ successes_end_the_failures_of_a_failover(void)
 	    health_window_sample(&window, totals).failure_count, 65);
 }
 
+static void
+reset_forgets_earlier_failures(void)
+{
+	struct health_counts totals = {9, 9, 0};
+	struct health_window window = {0};
+
+	(void)health_window_sample(&window, totals);
+	health_window_reset(&window, totals);
+	totals.requests++;
+	totals.failures++;
+	CU_ASSERT_EQUAL(health_window_sample(&window, totals).failure_count, 1);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -78,6 +91,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(wait_is_forgotten_without_requests),
 	    SUITE_CASE(failures_are_forgotten_without_requests),
 	    SUITE_CASE(successes_end_the_failures_of_a_failover),
+	    SUITE_CASE(reset_forgets_earlier_failures),
 	};
 
 	return suite_run(
