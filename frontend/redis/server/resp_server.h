@@ -78,11 +78,15 @@ struct resp_server {
 	struct catalog_counts *catalog_counts;
 };
 
-/* Makes a number of this worker one that no other worker of the node has. */
+/*
+ * Makes a number of this worker one that no other worker of the node has. It
+ * wraps around within the worker's range, and only 0 gives the range's start.
+ */
 static inline uint64_t
 resp_server_number(const struct resp_server *server, uint64_t number)
 {
-	return server->worker * RESP_WORKER_NUMBERS + number;
+	return server->worker * RESP_WORKER_NUMBERS +
+	    (number == 0 ? 0 : (number - 1) % (RESP_WORKER_NUMBERS - 1) + 1);
 }
 
 /*

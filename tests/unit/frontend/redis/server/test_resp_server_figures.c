@@ -3,6 +3,7 @@
 
 #include "common/metrics/metrics.h"
 #include "frontend/access/command_set.h"
+#include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_stats.h"
 #include "tests/support/suite.h"
 
@@ -78,6 +79,25 @@ errors_without_a_place_of_their_own_are_counted_together(void)
 	resp_stats_deinit(&stats);
 }
 
+/* CLIENT TRACKING finds the worker of a REDIRECT target from its ID. */
+static void
+client_ids_wrap_within_the_range_of_their_worker(void)
+{
+	static struct resp_server server;
+	uint64_t previous = 0;
+
+	for (server.worker = 0; server.worker < 2; server.worker++)
+		for (uint64_t number = RESP_WORKER_NUMBERS - 2;
+		     number < RESP_WORKER_NUMBERS + 2; number++) {
+			uint64_t id = resp_server_number(&server, number);
+
+			CU_ASSERT_EQUAL(
+			    id / RESP_WORKER_NUMBERS, server.worker);
+			CU_ASSERT_TRUE(id != 0 && id != previous);
+			previous = id;
+		}
+}
+
 int
 main(int argc, char **argv)
 {
@@ -86,6 +106,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(errors_are_counted_by_code),
 	    SUITE_CASE(
 		errors_without_a_place_of_their_own_are_counted_together),
+	    SUITE_CASE(client_ids_wrap_within_the_range_of_their_worker),
 	};
 
 	return suite_run(
