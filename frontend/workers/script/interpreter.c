@@ -13,6 +13,7 @@
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
 #include "common/base/text.h"
+#include "common/os/clock.h"
 #include "frontend/redis/commands/resp_commands.h"
 #include "frontend/redis/protocol/resp_writer.h"
 #include "frontend/workers/script/function_library.h"
@@ -25,6 +26,9 @@
 
 /* Scripts that are kept compiled. */
 #define FUNCTIONS_MAX 10000
+
+/* A state is replaced after this time, to drop scripts that are out of use. */
+#define STATE_AGE_MS_MAX 86400000
 
 /* More than that is collected before the next script. */
 #define GARBAGE_BYTES_MAX (16u << 20)
@@ -54,6 +58,7 @@ struct interpreter {
 	int functions; /* the compiled scripts by number, which is by name */
 	int runner; /* run() with all that it needs */
 	uint64_t generation; /* of the Lua state, from 1 */
+	uint64_t opened_ms; /* of that state, by the monotonic clock */
 	int next; /* the number of the state's next function */
 	bool lacked_memory; /* even if the script caught the error */
 	size_t bytes_max;
@@ -346,6 +351,7 @@ open_state(struct interpreter *interpreter)
 	CHECK(lua != NULL);
 	CHECK(lua_cpcall(lua, set_up, interpreter) == 0);
 	interpreter->generation++;
+	interpreter->opened_ms = clock_monotonic_ms(&clock_system);
 	interpreter->next = 1;
 	interpreter->collector_is_set = false;
 	interpreter->lua = lua;
@@ -458,7 +464,9 @@ tidy_up(struct interpreter *interpreter)
 	if (!interpreter->collector_is_set &&
 	    interpreter->bytes <= GARBAGE_BYTES_MAX &&
 	    interpreter->pieces.size_bytes <= GARBAGE_BYTES_MAX &&
-	    interpreter->next <= FUNCTIONS_MAX)
+	    interpreter->next <= FUNCTIONS_MAX &&
+	    clock_monotonic_ms(&clock_system) <
+		interpreter->opened_ms + STATE_AGE_MS_MAX)
 		return;
 	close_state(interpreter);
 	open_state(interpreter);
