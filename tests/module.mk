@@ -144,9 +144,10 @@ $(call test_program,support/formats/put_opaque,common/command tests/support/ipc,
 $(call test_program,support/docs/print_tables,config common/metrics,)
 
 # Loaded into programs to move their clocks, stall or hold them, slow their
-# disk, or speed up their password hashes.
+# disk, speed up their password hashes, or measure their heaps.
 PRELOADED := $(BUILD)/tests/support/nodes/jumping_clock.so \
     $(BUILD)/tests/support/nodes/cheap_scrypt.so \
+    $(BUILD)/tests/support/nodes/heap_gauge.so \
     $(BUILD)/tests/support/nodes/stalls.so \
     $(BUILD)/tests/support/nodes/sync_points.so \
     $(BUILD)/tests/support/disk/cold_disk.so \

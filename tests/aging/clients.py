@@ -45,7 +45,8 @@ def unfinished_requests(name: str) -> list[tuple[str, bytes]]:
         resp("BLPOP %s 0" % name),
         resp("BZPOPMIN %s 60" % name),
         resp("XREAD BLOCK 0 STREAMS %s $" % name),
-        resp("SUBSCRIBE " + name, "PSUBSCRIBE %s*" % name, "SSUBSCRIBE " + name),
+        resp("SUBSCRIBE " + name, "PSUBSCRIBE %s*" % name,
+             "SSUBSCRIBE " + name),
         resp("WATCH " + name, "MULTI", "SET %s 1" % name),
         resp("HELLO 3", "CLIENT TRACKING ON", "GET " + name),
         resp("HELLO 3", "CLIENT TRACKING ON BCAST PREFIX " + name),
@@ -233,7 +234,8 @@ class Clients:
         aggregate = ("FT.AGGREGATE", "items", "chair", "LOAD", 1, "@price",
                      "WITHCURSOR", "COUNT", COUNT * 3 // 4)
         with self.open() as client:
-            assert len(set(client.scan("MATCH", "item:*", "COUNT", 100))) == COUNT
+            items = set(client.scan("MATCH", "item:*", "COUNT", 100))
+            assert len(items) == COUNT, items
             _, _, (_, cursor), _, (count, *_) = self.run([
                 ("SCAN", 0), ("HSCAN", "hash", 0), aggregate, aggregate,
                 ("FT.SEARCH", "items", "*=>[KNN 3 @vector $to]", "PARAMS", 2,

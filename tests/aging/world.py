@@ -21,7 +21,7 @@ DAY_S = 86400
 VISITS_PER_DAY = 3
 JUMPS_PER_VISIT = 8
 RESTARTS_PER_DAY = 0.5
-# As in the systemd units.
+# The manual's example keeps as many backups, and as many days.
 BACKUPS_KEPT = 14
 # Buffers and files are small, so that they reach their limits within days.
 SETTINGS = """
@@ -34,7 +34,7 @@ watch: {history: 512KiB}
 search: {segment_documents: 64}
 limits: {database_sizes: [%d=%dB:allkeys-lru]}
 """ % (CACHE_DATABASE, CACHE_BYTES)
-# A cluster keeps a sixteenth of a small disk of its log.
+# A member keeps the last 64 MiB of its log, or a sixteenth of its disk.
 MOUNTS = {"data": 48 << 20}
 
 
@@ -54,20 +54,25 @@ class World:
     def __init__(self, test: TestCase, restarted: Sequence[Collection[str]],
                  seed: int) -> None:
         self.chance = random.Random(seed)
-        self.cluster = None
         if len(restarted) > 1:
-            self.cluster = Cluster(test, len(restarted),
-                                   SETTINGS + CLUSTER_SETTINGS, mounts=MOUNTS)
-        self.nodes = self.cluster.nodes if self.cluster else [
-            Node(test, SETTINGS, mounts=MOUNTS)]
-        self.restarted = [(node, name) for node, names in zip(self.nodes, restarted)
-                          for name in names]
+            store = Cluster(test, len(restarted), SETTINGS + CLUSTER_SETTINGS,
+                            mounts=MOUNTS)
+            self.nodes = store.nodes
+        else:
+            store = Node(test, SETTINGS, mounts=MOUNTS)
+            store.variables.update(
+                KVSTORE_BACKUP_RDB_FILE=backups_of(store) + "/dump.rdb",
+                KVSTORE_BACKUP_RDB_RULES="3600 100")
+            self.nodes = [store]
+        self.restarted = [
+            (node, name) for node, names in zip(self.nodes, restarted)
+            for name in names]
         for node in self.nodes:
             node.clock = self.nodes[0].clock
             add_heap_gauge(node)
             os.mkdir(backups_of(node))
             node.variables["KVSTORE_BACKUP_ARCHIVE"] = archive_of(node)
-        (self.cluster or self.nodes[0]).start()
+        store.start()
         self.clients = [Clients(node, self.chance) for node in self.nodes]
         for clients in self.clients:
             test.addCleanup(clients.close)
@@ -85,7 +90,8 @@ class World:
 
     def let_time_pass(self, seconds: int) -> None:
         """Each jump fires every timer that is due, once."""
-        ends = sorted(self.chance.sample(range(1, seconds), JUMPS_PER_VISIT - 1))
+        ends = sorted(
+            self.chance.sample(range(1, seconds), JUMPS_PER_VISIT - 1))
         for start, end in zip([0, *ends], [*ends, seconds]):
             pass_time(end - start, *self.nodes)
             self.wait_until_idle()

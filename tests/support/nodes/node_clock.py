@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 OFFSET = struct.Struct("=q")
 # The members of struct offsets.
 WALL, MONOTONIC, WAIT_COUNTS = (i * OFFSET.size for i in range(3))
+BOTH_OFFSETS = struct.Struct("=2q")
 CLOCK_BYTES = WAIT_COUNTS + len(SILENCES) * OFFSET.size
 FIRST_PAUSE_S = 0.05
 STOP_S = SECONDS["supervisor.stop_timeout"]
@@ -45,15 +46,31 @@ def add_to_offset(path: str, position: int, amount: int) -> None:
         write_offset(path, position, value + amount)
 
 
+def wake(node: "Node") -> None:
+    for pid in node.processes():
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGURG)
+
+
 def advance(node: "Node", seconds: int) -> None:
     """Advances the monotonic clock, so that the timers which are then due fire.
     The wall clock, and with it the deadlines of keys, is not affected."""
     assert not IS_REAL_TIME, "the clock cannot be advanced in real time"
     assert os.path.exists(node.clock), "run make node-programs first"
     add_to_offset(node.clock, MONOTONIC, seconds)
-    for pid in node.processes():
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, signal.SIGURG)
+    wake(node)
+
+
+def pass_time(seconds: int, *nodes: "Node") -> None:
+    """Advances both clocks in one write, as if the machine had been suspended.
+    The nodes must share one clock file."""
+    path, = {node.clock for node in nodes}
+    with offset_lock, open(path, "r+b", buffering=0) as file:
+        wall, monotonic = BOTH_OFFSETS.unpack_from(file.read())
+        os.pwrite(file.fileno(),
+                  BOTH_OFFSETS.pack(wall + seconds, monotonic + seconds), WALL)
+    for node in nodes:
+        wake(node)
 
 
 def serves_clients(pid: int) -> bool:
