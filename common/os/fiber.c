@@ -56,6 +56,8 @@ finish_switch(struct side *from, struct side *to)
 static void
 switch_sides(struct side *from, struct side *to)
 {
+	volatile bool has_left = false;
+
 #ifdef __SANITIZE_ADDRESS__
 	__sanitizer_start_switch_fiber(
 	    &from->state, to->stack, to->stack_bytes);
@@ -64,7 +66,12 @@ switch_sides(struct side *from, struct side *to)
 	from->state = __tsan_get_current_fiber();
 	__tsan_switch_to_fiber(to->state, 0);
 #endif
-	CHECK(swapcontext(&from->registers, &to->registers) == 0);
+	/* AddressSanitizer would log a warning about swapcontext(). */
+	CHECK(getcontext(&from->registers) == 0);
+	if (!has_left) {
+		has_left = true;
+		CHECK(setcontext(&to->registers) == 0);
+	}
 	finish_switch(to, from);
 }
 

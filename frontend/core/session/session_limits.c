@@ -99,11 +99,11 @@ session_limits_check(struct session *session, struct error *err)
 	if (session->has_allowance ||
 	    client_limits_check(&front->client_limits, use, now_ns, err) ==
 		STATUS_OK) {
-		/* A pipeline over HTTP is one request, and is retried as one. */
+		/* A client retries a pipeline over HTTP as a whole. */
 		session->has_allowance = session->is_bridge;
 		return LIMITS_ALLOW;
 	}
-	/* The time is fixed, or the client's other requests could put it off. */
+	/* The time is fixed, so that other connections cannot delay it. */
 	if (session->allowance_due_ns == 0)
 		session->allowance_due_ns = client_limits_due_ns(use);
 	if (now_ns >= session->allowance_due_ns)

@@ -11,6 +11,7 @@
 #include "frontend/search/reply/sort_key.h"
 
 #define DEFAULT_COUNT 10
+#define COMPARISON_STEPS 4U
 
 /* A value that each result has: a distance, a field, or its key. */
 struct output {
@@ -49,6 +50,13 @@ add_filter(struct query *query, struct query_node *node)
 	query->filters = node;
 }
 
+static int
+compare_keys(const void *a, const void *b, void *budget)
+{
+	(void)budget_yield(budget, COMPARISON_STEPS);
+	return query_compare_keys(a, b);
+}
+
 static void
 parse_keys(struct query *query, struct arguments list)
 {
@@ -57,7 +65,7 @@ parse_keys(struct query *query, struct arguments list)
 	    budget_new(query->budget, list.count * sizeof(*keys));
 
 	memcpy(keys, list.next, list.count * sizeof(*keys));
-	qsort(keys, list.count, sizeof(*keys), query_compare_keys);
+	qsort_r(keys, list.count, sizeof(*keys), compare_keys, query->budget);
 	node->keys.sorted = keys;
 	node->keys.count = list.count;
 	add_filter(query, node);

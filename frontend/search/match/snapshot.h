@@ -46,7 +46,7 @@ struct snapshot {
 	uint64_t document_count;
 	uint64_t word_count;
 	bool needs_lengths; /* scores depend on the counts of words */
-	uint32_t scratch_documents; /* this step uses the scratch for so many */
+	uint32_t scratch_documents; /* how many this step has in the scratch */
 	/* Private: */
 	struct column keys;
 	struct column sequences;

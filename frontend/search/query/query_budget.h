@@ -63,8 +63,8 @@ bool budget_charge(struct query_budget *budget, size_t bytes);
 
 /*
  * Like budget_spend(), but other queries and indexing may run meanwhile. So the
- * callers must not be using anything that is borrowed from a segment, the store,
- * a stemmer or a cursor, nor be inside a visitor of those.
+ * callers must not be using anything that is borrowed from a segment, the
+ * store, a stemmer or a cursor, nor be inside a visitor of those.
  */
 bool budget_yield(struct query_budget *budget, size_t steps);
 

@@ -133,8 +133,8 @@ struct segment_selection {
 };
 
 /*
- * Visits their lists in any order. Other long lists are not read. If the segment
- * gets its file during a pause, the visits begin again.
+ * Visits their lists in any order. Other long lists are not read. If the
+ * segment gets its file during a pause, the visits begin again.
  */
 void segment_select(struct segment *segment,
     const struct segment_selection *selection, struct error *err);

@@ -17,7 +17,9 @@ struct small_index {
 	struct segment *segment;
 	struct query_memory query_memory;
 	struct match_scratch scratch;
-	const struct command_turn *turn; /* for the next command; or NULL */
+	/* For the next command, unless they are NULL: */
+	const struct command_turn *turn;
+	const struct clock *clock;
 	struct cursors cursors;
 	struct search_request request;
 	struct slice words[SMALL_INDEX_WORDS_MAX];

@@ -1,6 +1,6 @@
 /*
- * test_query_pauses - a costly query pauses often, whatever makes it costly, and
- * what happens during the pauses does not change its reply.
+ * test_query_pauses - a costly query pauses often, whatever makes it costly,
+ * and what happens during the pauses does not change its reply.
  */
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
@@ -14,8 +14,8 @@
 
 #define DOCUMENTS 3000U
 #define LONG_WORDS 20000U
-/* No slice may take this share of a query's CPU time. */
-#define SLICE_DIVISOR 4U
+/* A query reads the clock twice after each fixed amount of work. */
+#define SLICE_READINGS_MAX 8U
 
 /* A command with an argument on each line. Its middle is repeated. */
 struct costly_query {
@@ -55,18 +55,18 @@ static const struct costly_query queries[] = {
     {&ft_search, "*\nINKEYS\n50001", "\nk7", 50000, "\nk8\nNOCONTENT"},
     {&ft_search, "@g:{long} ~(", "%%x17%%|", 5,
 	"x5)\nRETURN\n1\nt\nHIGHLIGHT\nDIALECT\n2"},
-    {&ft_search, "@g:{long} x*\nRETURN\n1\nt\nSUMMARIZE", "", 0, ""},
+    {&ft_search, "@g:{long} x*\nRETURN\n2\nt\nn\nSUMMARIZE", "", 0, ""},
     {&ft_aggregate, "@g:{long}\nLOAD\n1\nt",
 	"\nAPPLY\nstrlen(upper(@t))\nAS\nx", 30, ""},
     {&ft_aggregate, "@g:{long}\nLOAD\n1\nt\nAPPLY\nsplit(@t,' ')\nAS\nx", "", 0,
 	"\nGROUPBY\n0\nREDUCE\nTOLIST\n1\n@x"},
-    {&ft_aggregate, "@g:{long}\nAPPLY\n", "1+", 1000,
-	"1\nAS\nx\nAPPLY\ncontains(@t,'1')"},
+    {&ft_aggregate, "@g:{long}\nAPPLY\n", "contains(@t,'1')+", 100, "1"},
     {&ft_tagvals, "g", "", 0, ""},
 };
 
 static struct small_index shop;
 static struct scratch scratch;
+static unsigned reading_count;
 
 static void
 put(const char *text, const char *tag)
@@ -168,6 +168,15 @@ run_to_end(void *context)
 			fiber_pause(run->command.setup.turn->fiber);
 }
 
+static bool
+is_scratch_clean(void)
+{
+	static const struct match_scratch zeroes;
+
+	return memcmp(&shop.scratch, &zeroes,
+		   offsetof(struct match_scratch, typed_counts)) == 0;
+}
+
 /* Does what other queries and indexing may do during a pause. */
 static void
 disturb(unsigned pause_count)
@@ -176,6 +185,7 @@ disturb(unsigned pause_count)
 	    &ft_search, "w29*|w3", "", 0, "\nWITHSCORES\nLIMIT\n0\n1"};
 	struct run run;
 
+	CU_ASSERT(is_scratch_clean());
 	run_init(&run, &other);
 	run_to_end(&run);
 	run_deinit(&run);
@@ -187,45 +197,53 @@ disturb(unsigned pause_count)
 		segment_pool_close(shop.segment);
 }
 
-/* The test's clock stands still at 0, so the query pauses whenever it can. */
+static uint64_t
+count_reading(const struct clock *clock)
+{
+	reading_count++;
+	return 0;
+}
+
+/* The clock stands still at 0, so the query pauses whenever it can. */
 static bool
 start_paused(struct run *run, struct command_turn *turn)
 {
+	static const struct clock counting = {count_reading, count_reading};
 	bool has_ended;
 
 	shop.turn = turn;
+	shop.clock = &counting;
 	has_ended = fiber_start(turn->fiber, run_to_end, run);
 	shop.turn = NULL;
+	shop.clock = NULL;
 	return has_ended;
 }
 
 static void
 check_query(const struct costly_query *query, struct command_turn *turn)
 {
-	uint64_t start_ns, slice_ns, slice_ns_max = 0, total_ns = 0;
 	unsigned pause_count = 0;
+	uint64_t readings_max = 0;
 	struct run plain, paused;
-	bool has_ended = false;
+	bool has_ended;
 
 	run_init(&plain, query);
 	run_init(&paused, query);
 	run_to_end(&plain);
 	ASSERT_OK(plain.command.budget.error.code, &plain.command.budget.error);
+	has_ended = start_paused(&paused, turn);
+	CU_ASSERT(!has_ended);
 	while (!has_ended) {
-		start_ns = clock_thread_cpu_ns();
-		has_ended = total_ns == 0 ? start_paused(&paused, turn)
-					  : fiber_resume(turn->fiber);
-		slice_ns = clock_thread_cpu_ns() - start_ns + 1;
-		slice_ns_max = u64_max(slice_ns_max, slice_ns);
-		total_ns += slice_ns;
 		if (paused.is_parsed && ++pause_count < 40)
 			disturb(pause_count);
+		shop.source.json = slice_of_string("{}");
+		reading_count = 0;
+		has_ended = fiber_resume(turn->fiber);
+		readings_max = u64_max(readings_max, reading_count);
 	}
-	printf("%s%s: %u pauses, longest slice %llu of %llu us\n", query->start,
-	    query->middle, pause_count, (unsigned long long)slice_ns_max / 1000,
-	    (unsigned long long)total_ns / 1000);
-	CU_ASSERT(
-	    slice_ns_max < total_ns / SLICE_DIVISOR || slice_ns_max < 5000000);
+	printf("%s%s: %u pauses, at most %u readings apart\n", query->start,
+	    query->middle, pause_count, (unsigned)readings_max);
+	CU_ASSERT(readings_max <= SLICE_READINGS_MAX);
 	CU_ASSERT(budget_is_ok(&paused.command.budget));
 	CU_ASSERT(slice_equal(buffer_slice(&plain.command.reply.bytes),
 	    buffer_slice(&paused.command.reply.bytes)));
@@ -252,7 +270,6 @@ static void
 a_paused_query_can_be_ended(void)
 {
 	struct command_turn turn = {fiber_create(), 0};
-	static const struct match_scratch zeroes;
 
 	open_shop();
 	for (size_t i = 0; i < SUITE_COUNT(queries); i++) {
@@ -268,9 +285,7 @@ a_paused_query_can_be_ended(void)
 		while (!has_ended)
 			has_ended = fiber_resume(turn.fiber);
 		run_deinit(&run);
-		CU_ASSERT(
-		    memcmp(&shop.scratch, &zeroes,
-			offsetof(struct match_scratch, typed_counts)) == 0);
+		CU_ASSERT(is_scratch_clean());
 	}
 	close_shop();
 	fiber_close(turn.fiber);
