@@ -15,7 +15,9 @@ from support.clients.resp_client import RespClient, RespError, connect, encode
 from support.nodes.node import PATIENCE, Node
 from support.nodes.users import hash_rule
 
-CACHE_DATABASE, SCRATCH_DATABASE = 1, 2
+CACHE_DATABASE, SCRATCH_DATABASE, SCAN_DATABASE = 1, 2, 3
+# With fewer keys, SCAN stores no cursor. Stored cursors begin at 2^53.
+SCAN_KEYS = 2500
 CACHE_BYTES = 64 << 10
 # The keys of each kind, and the elements of each collection.
 COUNT = 200
@@ -134,6 +136,8 @@ class Clients:
             ("XGROUP", "CREATE", "stream", "workers", "$", "MKSTREAM"),
             ("SET", "long", self.text(40000)),
             *self.change_data(range(COUNT))])
+        with self.open(database=SCAN_DATABASE) as client:
+            self.run([("SET", key, "") for key in range(SCAN_KEYS)], client)
 
     def run(self, commands: list, client: RespClient | None = None) -> list:
         return list((client or self.pooled).pipeline(commands))
@@ -233,11 +237,12 @@ class Clients:
         """Finishes one iteration of each kind, and abandons another."""
         aggregate = ("FT.AGGREGATE", "items", "chair", "LOAD", 1, "@price",
                      "WITHCURSOR", "COUNT", COUNT * 3 // 4)
+        with self.open(database=SCAN_DATABASE) as client:
+            assert len(set(client.scan())) == SCAN_KEYS
+            assert int(client.call("SCAN", 0)[0]) >= 1 << 53
         with self.open() as client:
-            items = set(client.scan("MATCH", "item:*", "COUNT", 100))
-            assert len(items) == COUNT, items
-            _, _, (_, cursor), _, (count, *_) = self.run([
-                ("SCAN", 0), ("HSCAN", "hash", 0), aggregate, aggregate,
+            _, (_, cursor), _, (count, *_) = self.run([
+                ("HSCAN", "hash", 0), aggregate, aggregate,
                 ("FT.SEARCH", "items", "*=>[KNN 3 @vector $to]", "PARAMS", 2,
                  "to", bytes(8), "NOCONTENT", "DIALECT", 2)], client)
             assert count == 3, count
