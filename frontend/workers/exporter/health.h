@@ -6,7 +6,7 @@
  * delayed), requests neither stall nor fail (common/health), and in a cluster a
  * leader is known and the majority holds no other data. A check may pass and
  * warn: the node serves, and a person has to see to something. It is alive as
- * long as there is somebody to say so: whatever is wrong within it, the server
+ * long as the exporter responds: whatever is wrong within it, the server
  * mends, and starting the node again would not mend it sooner.
  */
 #ifndef FRONTEND_WORKERS_EXPORTER_HEALTH_H
