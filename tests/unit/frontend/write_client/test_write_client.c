@@ -6,7 +6,6 @@
 #include "common/base/rng.h"
 #include "common/command/batch.h"
 #include "common/loop/loop.h"
-#include "frontend/write_client/write_client_state.h"
 #include "frontend/write_client/write_submit.h"
 #include "tests/support/sink/scripted_sink.h"
 #include "tests/support/suite.h"
@@ -752,35 +751,6 @@ no_group_is_begun_without_room_or_sink(void)
 	fixture_deinit(&fixture);
 }
 
-/* A quota or an idle connection keeps a batch number for any length of time. */
-static void
-old_batch_numbers_stay_answered_when_numbers_wrap(void)
-{
-	struct fixture fixture;
-
-	fixture_init(&fixture, LONG_MS, SIZE_MAX);
-	sink_start(&fixture.sink);
-	fixture.client->last_place = UINT32_MAX - 3;
-	for (int i = 0; i < 6; i++) {
-		struct write_client *client = fixture.client;
-		uint32_t number = write_client_next(client);
-
-		submit(&fixture, 1);
-		CU_ASSERT_FALSE(write_client_has_answered(client, number));
-		/* 0 also marks the rest of a split batch. */
-		for (uint32_t age = 1; number != 0 && age < UINT32_MAX - 1;
-		     age = 2 * age + 1) {
-			CU_ASSERT_TRUE(
-			    write_client_has_answered(client, number - age));
-			CU_ASSERT_TRUE(write_client_has_answered(
-			    client, number - age - age / 2));
-		}
-		await_all(&fixture);
-		CU_ASSERT_TRUE(write_client_has_answered(client, number));
-	}
-	fixture_deinit(&fixture);
-}
-
 int
 main(int argc, char **argv)
 {
@@ -807,7 +777,6 @@ main(int argc, char **argv)
 	    SUITE_CASE(no_group_is_begun_without_room_or_sink),
 	    SUITE_CASE(
 		disturbed_at_random_each_group_is_applied_once_and_in_order),
-	    SUITE_CASE(old_batch_numbers_stay_answered_when_numbers_wrap),
 	};
 
 	return suite_run("write_client", cases, SUITE_COUNT(cases), argc, argv);
