@@ -25,6 +25,7 @@
 #include "storaged/recovery.h"
 #include "storaged/scheduler/disk_space.h"
 #include "storaged/scheduler/scheduler.h"
+#include "storaged/scheduler/start_merge.h"
 #include "storaged/tree/removal.h"
 #include "storaged/tree/tree.h"
 #include "storaged/usage/usage.h"
@@ -87,7 +88,9 @@ open_parts(struct engine *engine, struct error *err)
 	    recovery_begin_store(config, &files, &engine->journal, err) !=
 		STATUS_OK ||
 	    tree_open(config, files.manifest_number, engine->executor,
-		&engine->tree, err) != STATUS_OK)
+		&engine->tree, err) != STATUS_OK ||
+	    start_merge_run(config, engine->tree, err) != STATUS_OK ||
+	    tree_open_view(engine->tree, err) != STATUS_OK)
 		return err->code;
 	engine->scheduler = scheduler_create(
 	    config, engine->tree, engine->space, engine->executor);
@@ -358,7 +361,7 @@ release_tables(struct engine *engine, uint64_t now_ms)
 {
 	struct release_queue *queue = &tree_removal(engine->tree)->released;
 
-	if (disk_space_is_tight(engine->space) ||
+	if (scheduler_needs_space(engine->scheduler) ||
 	    disk_space_headroom(engine->space) < PACED_RELEASE_HEADROOM_BYTES)
 		release_queue_disable(queue, engine->executor);
 	else
@@ -417,6 +420,15 @@ engine_request_flush(struct engine *engine)
 	uint64_t sequence = commit_point(engine->commit)->sequence;
 
 	scheduler_request_flush(engine->scheduler, sequence);
+	return sequence;
+}
+
+uint64_t
+engine_request_compaction(struct engine *engine)
+{
+	uint64_t sequence = engine_request_flush(engine);
+
+	scheduler_request_compaction(engine->scheduler);
 	return sequence;
 }
 

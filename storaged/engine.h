@@ -135,6 +135,12 @@ uint32_t engine_delay_us(const struct engine *engine);
  */
 uint64_t engine_request_flush(struct engine *engine);
 
+/*
+ * Requests a flush, and then the removal of all garbage. The engine is busy
+ * until that is done, or until its status shows that compaction lacks space.
+ */
+uint64_t engine_request_compaction(struct engine *engine);
+
 /* Returns true if a flush would take far less time than a replay. */
 bool engine_replays_slowly(const struct engine *engine);
 

@@ -4,16 +4,19 @@ $(call library,storaged,engine.c recovery.c options/shard_config.c options/space
     clock/leap_file.c clock/store_clock.c \
     commit/applied.c commit/changes.c commit/clock_tick.c commit/crash_tracker.c \
     commit/entry.c commit/index_feed.c commit/write.c \
-    compaction/compaction.c compaction/leaks.c compaction/pick.c \
+    compaction/coalesce.c compaction/compaction.c compaction/garbage.c \
+    compaction/leaks.c compaction/pick.c compaction/plan.c compaction/unhidden.c \
     compaction/reclaim.c compaction/rewrite.c compaction/shortage.c \
     bootstrap/bootstrap.c manifest/catalog.c manifest/damage_list.c manifest/edit.c \
     manifest/manifest.c manifest/shard_files.c manifest/table_file.c \
     scheduler/admission.c scheduler/compaction_job.c scheduler/disk_space.c \
+    scheduler/compactor.c scheduler/garbage_survey.c scheduler/start_merge.c \
+    scheduler/write_throttle.c \
     scheduler/flush_job.c scheduler/leak_search.c scheduler/memtable_job.c \
     scheduler/rewrite_job.c scheduler/scheduler.c \
     scheduler/task.c scheduler/write_load.c scrub/scrub.c scrub/suspects.c \
     tree/expired_keys.c tree/quarantine.c tree/removal.c tree/tree.c \
-    tree/release_queue.c \
+    tree/release_queue.c tree/tree_links.c \
     tree/memtable_pool.c tree/tree_manifest.c tree/tree_spare.c \
     usage/cold_writes.c usage/live_size.c \
     usage/disk_pressure.c usage/quota_policy.c usage/size_scan.c usage/usage_disk.c \
@@ -25,7 +28,7 @@ $(call library,storaged,engine.c recovery.c options/shard_config.c options/space
     storaged/apply,)
 $(call unit_tests,storaged,clock/test_leap_file compaction/test_pick \
     compaction/test_pick_damage compaction/test_reclaim \
-    compaction/test_rewrite compaction/test_shortage \
+    compaction/test_coalesce compaction/test_garbage compaction/test_rewrite compaction/test_shortage \
     manifest/test_manifest scheduler/test_admission options/test_space \
     scheduler/test_task tree/test_release_queue \
     tree/test_quarantine tree/test_tree \

@@ -105,6 +105,9 @@ apply_batches(struct commit *commit, const struct bundle *bundle,
 		if (disk_space_count(commit->space, batch))
 			scheduler_check_space(commit->scheduler,
 			    store_clock_seen_ms(commit->clock));
+		if (disk_space_check_throttle(commit->space, refusal) !=
+		    STATUS_OK)
+			return STATUS_OK;
 		if (commit_apply(commit, batch, &result, refusal) != STATUS_OK)
 			return commit->has_failed ? error_copy(err, refusal)
 						  : STATUS_OK;

@@ -66,10 +66,11 @@ static enum status
 check_admission(const struct commit *commit, const struct batch *batch,
     uint64_t now_ms, struct error *err)
 {
-	return disk_space_admit(commit->space, batch,
-		   tree_memtable_bytes(commit->tree), now_ms, err) == STATUS_OK
-	    ? scheduler_check_load(commit->scheduler, err)
-	    : err->code;
+	if (disk_space_admit(commit->space, batch,
+		tree_memtable_bytes(commit->tree), now_ms, err) != STATUS_OK ||
+	    disk_space_check_throttle(commit->space, err) != STATUS_OK)
+		return err->code;
+	return scheduler_check_load(commit->scheduler, err);
 }
 
 static enum status

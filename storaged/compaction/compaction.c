@@ -8,13 +8,17 @@
 #include "common/os/bus_guard.h"
 #include "common/os/path.h"
 #include "common/store/store_layout.h"
+#include "storaged/compaction/pick.h"
+#include "storaged/compaction/unhidden.h"
 
 struct compaction {
 	const struct rewrite_options *options;
 	struct table_file *const *inputs;
 	size_t count;
+	size_t shadow_count; /* the last inputs */
 	struct table_reader **readers;
 	struct range_set ranges;
+	struct range_set shadow_ranges;
 	struct iterator *entries; /* of read_through() */
 };
 
@@ -39,6 +43,8 @@ open_inputs(void *context, struct error *err)
 	for (size_t i = 0; i < compaction->count; i++) {
 		const struct table_summary *summary =
 		    &compaction->inputs[i]->summary;
+		bool is_shadow =
+		    i + compaction->shadow_count >= compaction->count;
 		struct table_reader *reader;
 		char path[PATH_BYTES_MAX];
 
@@ -49,12 +55,17 @@ open_inputs(void *context, struct error *err)
 			NULL, &reader, err) != STATUS_OK)
 			return err->code;
 		compaction->readers[i] = reader;
-		table_reader_read_through(reader, read_before(compaction, i));
-		if (table_reader_ranges(reader, &compaction->ranges, err) !=
-		    STATUS_OK)
+		if (!is_shadow)
+			table_reader_read_through(
+			    reader, read_before(compaction, i));
+		if (table_reader_ranges(reader,
+			is_shadow ? &compaction->shadow_ranges
+				  : &compaction->ranges,
+			err) != STATUS_OK)
 			return err->code;
 	}
 	range_set_seal(&compaction->ranges);
+	range_set_seal(&compaction->shadow_ranges);
 	return STATUS_OK;
 }
 
@@ -79,15 +90,17 @@ is_covered(const struct range_set *ranges, const struct table_file *table)
 }
 
 static struct iterator *
-merge_inputs(const struct compaction *compaction, size_t first)
+merge_inputs(const struct compaction *compaction, size_t first, size_t end)
 {
 	struct iterator **children =
 	    mem_new_array(compaction->count, sizeof(*children));
 	struct iterator *merged;
 	size_t count = 0;
 
-	for (size_t i = first; i < compaction->count; i++) {
-		if (is_covered(&compaction->ranges, compaction->inputs[i]))
+	for (size_t i = first; i < end; i++) {
+		if (is_covered(&compaction->ranges, compaction->inputs[i]) ||
+		    is_covered(
+			&compaction->shadow_ranges, compaction->inputs[i]))
 			continue;
 		children[count] = table_iterator_create(compaction->readers[i]);
 		table_iterator_defer_values(children[count++]);
@@ -97,6 +110,19 @@ merge_inputs(const struct compaction *compaction, size_t first)
 	return merged;
 }
 
+static struct iterator *
+iterate_inputs(const struct compaction *compaction)
+{
+	size_t replaced = compaction->count - compaction->shadow_count;
+	struct iterator *entries = merge_inputs(compaction, 0, replaced);
+
+	if (compaction->shadow_count == 0)
+		return entries;
+	return unhidden_iterator_create(entries,
+	    merge_inputs(compaction, replaced, compaction->count),
+	    &compaction->shadow_ranges);
+}
+
 static void
 close_inputs(struct compaction *compaction)
 {
@@ -104,121 +130,33 @@ close_inputs(struct compaction *compaction)
 		table_reader_close(compaction->readers[i]);
 	mem_free(compaction->readers);
 	range_set_deinit(&compaction->ranges);
+	range_set_deinit(&compaction->shadow_ranges);
 }
 
 enum status
-compaction_run(const struct rewrite_options *options,
-    struct table_file *const *inputs, size_t count, struct older_tables *older,
-    const atomic_bool *stop, struct rewrite_result *result, struct error *err)
+compaction_run(const struct rewrite_options *options, const struct pick *pick,
+    struct older_tables *older, const atomic_bool *stop,
+    struct rewrite_result *result, struct error *err)
 {
 	struct compaction compaction = {
 	    .options = options,
-	    .inputs = inputs,
-	    .count = count,
-	    .readers = mem_new_array(count, sizeof(struct table_reader *)),
+	    .inputs = pick->inputs,
+	    .count = pick->input_count,
+	    .shadow_count = pick->shadow_count,
+	    .readers =
+		mem_new_array(pick->input_count, sizeof(struct table_reader *)),
 	};
 	enum status status = bus_guard_run(open_inputs, &compaction, err);
 
 	*result = (struct rewrite_result){0};
 	if (status == STATUS_OK) {
-		struct iterator *merged = merge_inputs(&compaction, 0);
+		struct iterator *merged = iterate_inputs(&compaction);
 
 		status = rewrite_run(options, merged, &compaction.ranges, older,
 		    stop, result, err);
 		iterator_close(merged);
 	}
 	close_inputs(&compaction);
-	return status;
-}
-
-struct measurement {
-	struct compaction
-	    compaction; /* `entries` are those of the first input */
-	struct iterator *newer; /* the entries of the other inputs */
-	const atomic_bool *stop;
-	uint64_t total_bytes; /* of keys and values */
-	uint64_t live_bytes;
-};
-
-static enum status
-measure_entry(struct measurement *measurement, const struct entry *entry,
-    struct error *err)
-{
-	const struct compaction *compaction = &measurement->compaction;
-	const struct rewrite_options *options = compaction->options;
-	struct iterator *newer = measurement->newer;
-	uint64_t bytes = entry->key.size + entry->value.size;
-
-	while (
-	    newer->valid && slice_compare(newer->entry.key, entry->key) < 0) {
-		if (iterator_next(newer, err) != STATUS_OK)
-			return err->code;
-	}
-	measurement->total_bytes += bytes;
-	if ((newer->valid && slice_equal(newer->entry.key, entry->key)) ||
-	    entry->sequence < range_set_cover(&compaction->ranges, entry->key))
-		return STATUS_OK;
-	/* An expired entry may leave a tombstone. */
-	if (entry_is_expired(entry,
-		hold_clock_ms(
-		    &options->hold, options->clock_ms, entry->sequence)))
-		bytes = entry->key.size;
-	measurement->live_bytes += bytes;
-	return STATUS_OK;
-}
-
-/* Runs inside a bus guard, so the measurement owns what it acquires. */
-static enum status
-measure(void *context, struct error *err)
-{
-	struct measurement *measurement = context;
-	struct compaction *compaction = &measurement->compaction;
-	struct iterator *entries;
-	enum status status;
-
-	if (open_inputs(compaction, err) != STATUS_OK)
-		return err->code;
-	measurement->newer = merge_inputs(compaction, 1);
-	entries = table_iterator_create(compaction->readers[0]);
-	compaction->entries = entries;
-	table_iterator_defer_values(entries);
-	status = iterator_seek(measurement->newer,
-	    table_file_first_key(compaction->inputs[0]), err);
-	if (status == STATUS_OK)
-		status = iterator_seek(entries, SLICE_EMPTY, err);
-	while (status == STATUS_OK && entries->valid) {
-		if (atomic_load_explicit(
-			measurement->stop, memory_order_relaxed))
-			return error_set(err, STATUS_SHUTDOWN, "stopping");
-		status = measure_entry(measurement, &entries->entry, err);
-		if (status == STATUS_OK)
-			status = iterator_next(entries, err);
-	}
-	return status;
-}
-
-enum status
-compaction_measure(const struct rewrite_options *options,
-    struct table_file *const *inputs, size_t count, const atomic_bool *stop,
-    uint64_t *live_bytes, struct error *err)
-{
-	struct measurement measurement = {
-	    .compaction = {.options = options,
-		.inputs = inputs,
-		.count = count,
-		.readers = mem_new_array(count, sizeof(struct table_reader *))},
-	    .stop = stop,
-	};
-	enum status status = bus_guard_run(measure, &measurement, err);
-
-	*live_bytes = inputs[0]->summary.size_bytes;
-	if (measurement.live_bytes < measurement.total_bytes)
-		*live_bytes = (uint64_t)((double)*live_bytes *
-		    (double)measurement.live_bytes /
-		    (double)measurement.total_bytes);
-	iterator_close(measurement.newer);
-	iterator_close(measurement.compaction.entries);
-	close_inputs(&measurement.compaction);
 	return status;
 }
 

@@ -11,22 +11,16 @@
 #include "common/base/status.h"
 #include "storaged/compaction/rewrite.h"
 
-/*
- * Merges the `count` inputs. Those that a range tombstone of another input
- * covers whole are not even read. `older` and `stop` as for rewrite_run().
- */
-enum status compaction_run(const struct rewrite_options *options,
-    struct table_file *const *inputs, size_t count, struct older_tables *older,
-    const atomic_bool *stop, struct rewrite_result *result,
-    struct error *err) MUST_CHECK;
+struct pick;
 
 /*
- * Estimates the size of the first input without the entries that have expired
- * or that the other inputs, which are newer, hide. Writes nothing.
+ * Merges the inputs of `pick`. Those that a range tombstone of another input
+ * covers whole are not even read. `older` and `stop` as for rewrite_run().
  */
-enum status compaction_measure(const struct rewrite_options *options,
-    struct table_file *const *inputs, size_t count, const atomic_bool *stop,
-    uint64_t *live_bytes, struct error *err) MUST_CHECK;
+enum status
+compaction_run(const struct rewrite_options *options, const struct pick *pick,
+    struct older_tables *older, const atomic_bool *stop,
+    struct rewrite_result *result, struct error *err) MUST_CHECK;
 
 /*
  * Why a compaction could not read its inputs: reads each of them to the end.

@@ -24,6 +24,26 @@ compaction_pick_add(struct pick *pick, struct table_file *table)
 	pick->inputs[pick->input_count++] = table;
 }
 
+bool
+pick_budget_allows(struct pick_budget *budget, uint64_t bytes)
+{
+	if (bytes <= budget->bytes)
+		return true;
+	if (budget->wanted_bytes == 0 || bytes < budget->wanted_bytes)
+		budget->wanted_bytes = bytes;
+	return false;
+}
+
+uint64_t
+compaction_pick_bytes(const struct pick *pick)
+{
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < pick->input_count - pick->shadow_count; i++)
+		bytes += pick->inputs[i]->summary.size_bytes;
+	return bytes;
+}
+
 static bool
 overlaps_any(struct table_file *const *tables, size_t count,
     const struct table_file *table)
@@ -63,17 +83,20 @@ add_overlapping(struct pick *pick, const struct catalog *catalog)
 	}
 }
 
-/* True if no table on a level below `level` has a key in its bounds. */
-static bool
-nothing_below(const struct catalog *catalog, unsigned level,
-    const struct table_file *table)
+bool
+compaction_is_bottom(
+    const struct catalog *catalog, const struct table_file *table)
 {
-	for (unsigned i = level + 1; i < LEVEL_COUNT; i++) {
-		if (overlaps_any(catalog->levels[i].tables,
-			catalog->levels[i].count, table))
+	for (unsigned i = table->level + 1; i < LEVEL_COUNT; i++) {
+		const struct level *level = &catalog->levels[i];
+		size_t t =
+		    level_first_behind(level, table_file_first_key(table));
+
+		if (t < level->count &&
+		    table_file_overlaps(level->tables[t], table))
 			return false;
 	}
-	return true;
+	return table->level > 0;
 }
 
 /*
@@ -104,7 +127,8 @@ compaction_pick_oldest(const struct catalog *catalog,
     const struct pick_options *options, size_t count)
 {
 	const struct level *level = &catalog->levels[0];
-	struct pick pick = {PICK_REWRITE, 0, 1, NULL, 0, 0};
+	struct pick pick = {
+	    .kind = PICK_REWRITE, .level = 0, .output_level = 1};
 
 	for (size_t t = level->count - count; t < level->count; t++)
 		compaction_pick_add(&pick, level->tables[t]);
@@ -126,12 +150,13 @@ overlapping_bytes(const struct level *level, const struct table_file *table)
 	return bytes;
 }
 
-static struct pick
-pick_table(const struct catalog *catalog, const struct pick_options *options,
-    struct table_file *table)
+struct pick
+compaction_pick_table(const struct catalog *catalog,
+    const struct pick_options *options, struct table_file *table)
 {
-	struct pick pick = {
-	    PICK_REWRITE, table->level, table->level + 1, NULL, 0, 0};
+	struct pick pick = {.kind = PICK_REWRITE,
+	    .level = table->level,
+	    .output_level = table->level + 1};
 
 	compaction_pick_add(&pick, table);
 	add_overlapping(&pick, catalog);
@@ -169,7 +194,8 @@ make_way(const struct catalog *catalog, const struct pick_options *options,
 {
 	/* Each turn looks at a deeper table than the one before. */
 	while (table->level + 1 < LEVEL_COUNT) {
-		struct pick pick = pick_table(catalog, options, table);
+		struct pick pick =
+		    compaction_pick_table(catalog, options, table);
 		struct table_file *under;
 
 		if (pick.kind == PICK_MOVE)
@@ -177,7 +203,7 @@ make_way(const struct catalog *catalog, const struct pick_options *options,
 		under = pick.inputs[1];
 		compaction_pick_deinit(&pick);
 		if (!under->damaged && under->level + 1 < LEVEL_COUNT) {
-			pick = pick_table(catalog, options, under);
+			pick = compaction_pick_table(catalog, options, under);
 			if (compaction_pick_can_run(&pick))
 				return pick;
 			under = damaged_input(&pick);
@@ -185,7 +211,7 @@ make_way(const struct catalog *catalog, const struct pick_options *options,
 		}
 		table = under;
 	}
-	return (struct pick){PICK_NOTHING, 0, 0, NULL, 0, 0};
+	return (struct pick){.kind = PICK_NOTHING};
 }
 
 /* How many tables of level 0 are older than any damaged one. */
@@ -246,7 +272,7 @@ pick_deeper(const struct catalog *catalog, const struct pick_options *options,
 	const struct level *next = &catalog->levels[number + 1];
 	struct table_file *best = NULL;
 	double best_cost = 0;
-	struct pick pick = {PICK_NOTHING, 0, 0, NULL, 0, 0};
+	struct pick pick = {.kind = PICK_NOTHING};
 
 	for (size_t t = 0; t < level->count; t++) {
 		struct table_file *table = level->tables[t];
@@ -261,10 +287,10 @@ pick_deeper(const struct catalog *catalog, const struct pick_options *options,
 		}
 	}
 	if (best != NULL)
-		return pick_table(catalog, options, best);
+		return compaction_pick_table(catalog, options, best);
 	for (size_t t = 0; t < level->count && pick.kind == PICK_NOTHING; t++) {
 		struct pick stuck =
-		    pick_table(catalog, options, level->tables[t]);
+		    compaction_pick_table(catalog, options, level->tables[t]);
 
 		pick = make_way(catalog, options, damaged_input(&stuck));
 		compaction_pick_deinit(&stuck);
@@ -286,16 +312,17 @@ struct pick
 compaction_pick_garbage(const struct catalog *catalog,
     const struct pick_options *options, struct table_file *table)
 {
-	struct pick pick = {
-	    PICK_REWRITE, table->level, table->level, NULL, 0, 0};
+	struct pick pick = {.kind = PICK_REWRITE,
+	    .level = table->level,
+	    .output_level = table->level};
 
-	if (table->level > 0 && nothing_below(catalog, table->level, table)) {
+	if (compaction_is_bottom(catalog, table)) {
 		compaction_pick_add(&pick, table);
 	} else {
 		pick = table->level == 0
 		    ? compaction_pick_oldest(
 			  catalog, options, catalog->levels[0].count)
-		    : pick_table(catalog, options, table);
+		    : compaction_pick_table(catalog, options, table);
 		/* A move would keep the garbage. */
 		pick.kind = PICK_REWRITE;
 	}
@@ -358,7 +385,7 @@ static struct pick
 pick_old_format(
     const struct catalog *catalog, const struct pick_options *options)
 {
-	struct pick pick = {PICK_NOTHING, 0, 0, NULL, 0, 0};
+	struct pick pick = {.kind = PICK_NOTHING};
 	struct catalog_cursor cursor = {0};
 	struct table_file *table;
 
@@ -369,8 +396,9 @@ pick_old_format(
 		if (table->level == 0) {
 			pick = compaction_pick_garbage(catalog, options, table);
 		} else {
-			pick = (struct pick){PICK_REWRITE, table->level,
-			    table->level, NULL, 0, 0};
+			pick = (struct pick){.kind = PICK_REWRITE,
+			    .level = table->level,
+			    .output_level = table->level};
 			compaction_pick_add(&pick, table);
 		}
 	}
@@ -425,7 +453,7 @@ struct pick
 compaction_pick(
     const struct catalog *catalog, const struct pick_options *options)
 {
-	struct pick pick = {PICK_DROP, 0, 0, NULL, 0, 0};
+	struct pick pick = {.kind = PICK_DROP};
 	struct table_file *garbage;
 	unsigned tried = 0;
 	unsigned due;
@@ -442,8 +470,8 @@ compaction_pick(
 		tried |= 1u << due;
 	}
 	for (size_t skipped = 0;; skipped++) {
-		garbage = reclaim_find_worth(
-		    catalog, &options->hold, options->quiet, skipped);
+		garbage = reclaim_find_worth(catalog, &options->hold,
+		    options->quiet || options->is_thorough, skipped);
 		if (garbage == NULL)
 			return pick_old_format(catalog, options);
 		if (waits_for_level0(catalog, garbage, options))
@@ -459,7 +487,7 @@ compaction_pick_small(
     const struct catalog *catalog, const struct pick_options *options)
 {
 	const struct level *level = &catalog->levels[0];
-	struct pick pick = {PICK_REWRITE, 0, 0, NULL, 0, 0};
+	struct pick pick = {.kind = PICK_REWRITE};
 	size_t trigger = options->quiet ? options->level0_count_quiet
 					: options->level0_count_trigger;
 	bool overlap = false;
@@ -492,7 +520,8 @@ void
 compaction_pick_deinit(struct pick *pick)
 {
 	mem_free(pick->inputs);
-	*pick = (struct pick){PICK_NOTHING, 0, 0, NULL, 0, 0};
+	mem_free(pick->cuts);
+	*pick = (struct pick){.kind = PICK_NOTHING};
 }
 
 uint64_t

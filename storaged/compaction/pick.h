@@ -31,8 +31,12 @@ struct pick_options {
 	uint64_t level0_small_bytes; /* see compaction_pick_small() */
 	uint64_t level1_bytes_max;
 	unsigned level_multiplier;
+	uint64_t table_bytes_max;
+	uint64_t headroom_bytes; /* that may be written before the soft limit */
 	bool quiet; /* nothing has been flushed for a while */
 	bool is_disk_tight; /* space must return as early as it can */
+	bool is_space_low; /* tight, or nearly without room for merges */
+	bool is_thorough; /* `kvctl compact` waits for all garbage to go */
 	bool defers_minor_merges; /* see compaction_level0_is_minor() */
 	unsigned stuck_levels; /* a bit each; they make no debt */
 	struct hold hold; /* what has expired and is kept */
@@ -52,12 +56,25 @@ struct pick {
 	unsigned output_level;
 	struct table_file **inputs; /* the array is owned, the tables are not */
 	size_t input_count;
-	/*
-	 * So many inputs at the end, of level 0, stay: they only tell what of
-	 * the first is hidden.
-	 */
-	size_t shadow_count;
+	/* A purge (garbage.h) replaces only its first input. */
+	bool is_purge;
+	size_t shadow_count; /* the other inputs of a purge */
+	/* Each key begins a new output. The array is owned, the bytes are not. */
+	struct slice *cuts;
+	size_t cut_count;
 };
+
+/* The disk space that the output of a pick may take. */
+struct pick_budget {
+	uint64_t bytes;
+	uint64_t wanted_bytes; /* the least that was refused; 0: nothing was */
+};
+
+/* Returns true if `bytes` fit, and otherwise notes them as wanted. */
+bool pick_budget_allows(struct pick_budget *budget, uint64_t bytes);
+
+/* Returns the size of the inputs that a pick replaces. */
+uint64_t compaction_pick_bytes(const struct pick *pick);
 
 /* Adds a table to the inputs. */
 void compaction_pick_add(struct pick *pick, struct table_file *table);
@@ -91,6 +108,14 @@ bool compaction_pick_can_run(const struct pick *pick);
 /* The `count` oldest tables of level 0 go to level 1, damaged or not. */
 struct pick compaction_pick_oldest(const struct catalog *catalog,
     const struct pick_options *options, size_t count);
+
+/* Takes `table`, which is below level 0 and above the last, one level down. */
+struct pick compaction_pick_table(const struct catalog *catalog,
+    const struct pick_options *options, struct table_file *table);
+
+/* Returns true if a rewrite of `table` on its level drops its tombstones. */
+bool compaction_is_bottom(
+    const struct catalog *catalog, const struct table_file *table);
 
 /* The rewrite that rids `table` of what is gone in it, if it can be read. */
 struct pick compaction_pick_garbage(const struct catalog *catalog,

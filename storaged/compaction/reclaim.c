@@ -59,6 +59,17 @@ is_void(const struct table_file *table, uint64_t clock_ms)
 	    (summary->expiring_count == 0 || summary->deadline_max <= clock_ms);
 }
 
+uint64_t
+reclaim_expired_bytes(const struct catalog *catalog, const struct hold *hold,
+    const struct table_file *table, bool is_urgent)
+{
+	uint64_t clock_ms = clock_of(table, hold, catalog->recovery.clock_ms);
+
+	if (!is_urgent && is_void(table, clock_ms + SOON_MS))
+		return 0;
+	return expired_bytes(&table->summary, clock_ms);
+}
+
 /* The tables that were found void, ordered by level and by place in it. */
 struct found {
 	struct table_file **tables;
@@ -111,8 +122,12 @@ hides_nothing(const struct catalog *catalog, const struct found *found,
 	return true;
 }
 
-bool
-reclaim_is_held(const struct catalog *catalog, const struct hold *hold,
+/*
+ * Returns true if rewriting a table may free nothing, because the hold keeps
+ * its tombstones and they hide no older table. `place` is its index in level 0.
+ */
+static bool
+is_held(const struct catalog *catalog, const struct hold *hold,
     const struct table_file *table, size_t place)
 {
 	static const struct found nothing = {0};
@@ -209,8 +224,7 @@ reclaim_find_worth(const struct catalog *catalog, const struct hold *hold,
 			    (!quiet || table->summary.range_count == 0 ||
 				hides_nothing(catalog, &nothing, table, t)))
 				continue;
-			if (!reclaim_is_held(catalog, hold, table, t) &&
-			    skipped-- == 0)
+			if (!is_held(catalog, hold, table, t) && skipped-- == 0)
 				return table;
 		}
 	}

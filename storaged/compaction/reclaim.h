@@ -31,6 +31,13 @@ struct reclaim_debt
 reclaim_debt(const struct catalog *catalog, uint64_t now_ms);
 
 /*
+ * Returns the expired bytes that a rewrite would drop. Unless `is_urgent`, that
+ * is 0 for a table that can be dropped whole in a moment.
+ */
+uint64_t reclaim_expired_bytes(const struct catalog *catalog,
+    const struct hold *hold, const struct table_file *table, bool is_urgent);
+
+/*
  * The tables that may all be dropped together, an array for the caller to
  * free; NULL with a *count of 0 if there are none.
  */
@@ -51,12 +58,5 @@ struct table_file *reclaim_find_worth(const struct catalog *catalog,
  */
 uint64_t reclaim_waiting_bytes(
     const struct catalog *catalog, const struct hold *hold, uint64_t now_ms);
-
-/*
- * Returns true if rewriting a table may free nothing, because the hold keeps
- * its tombstones and they hide no older table. `place` is its index in level 0.
- */
-bool reclaim_is_held(const struct catalog *catalog, const struct hold *hold,
-    const struct table_file *table, size_t place);
 
 #endif

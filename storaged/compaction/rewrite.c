@@ -24,6 +24,7 @@ struct rewrite {
 	struct table_builder *builder; /* of the table under way, or NULL */
 	uint64_t number; /* of that table */
 	size_t unchecked_bytes; /* written since the last look at the disk */
+	size_t cut_index; /* the next of options->cuts */
 	size_t range_index;
 	bool has_range;
 	struct range_tombstone range; /* the next piece not yet written */
@@ -72,14 +73,6 @@ older_may_overlap(
 	return false;
 }
 
-/* True for what stays where it is and is read for what it hides alone. */
-static bool
-only_hides(const struct rewrite *rewrite, uint64_t sequence)
-{
-	return rewrite->options->hidden_above > 0 &&
-	    sequence > rewrite->options->hidden_above;
-}
-
 static void
 next_range(struct rewrite *rewrite)
 {
@@ -87,8 +80,7 @@ next_range(struct rewrite *rewrite)
 		rewrite->has_range = range_set_next(
 		    rewrite->ranges, &rewrite->range_index, &rewrite->range);
 	} while (rewrite->has_range &&
-	    (only_hides(rewrite, rewrite->range.sequence) ||
-		!older_may_overlap(rewrite->older, &rewrite->range)));
+	    !older_may_overlap(rewrite->older, &rewrite->range));
 }
 
 static enum status
@@ -201,12 +193,31 @@ check_space(struct rewrite *rewrite, size_t bytes, struct error *err)
 	return STATUS_OK;
 }
 
+/* Ends a table at each cut up to `key`. An empty key is after all cuts. */
+static enum status
+pass_cuts(struct rewrite *rewrite, struct slice key, struct error *err)
+{
+	const struct rewrite_options *options = rewrite->options;
+
+	for (; rewrite->cut_index < options->cut_count; rewrite->cut_index++) {
+		struct slice cut = options->cuts[rewrite->cut_index];
+
+		if (key.size > 0 && slice_compare(cut, key) > 0)
+			break;
+		if (write_ranges(rewrite, cut, err) != STATUS_OK ||
+		    finish_table(rewrite, err) != STATUS_OK)
+			return err->code;
+	}
+	return STATUS_OK;
+}
+
 static enum status
 write_entry(
     struct rewrite *rewrite, const struct entry *entry, struct error *err)
 {
 	if (check_space(rewrite, entry->key.size + entry->value.size, err) !=
-	    STATUS_OK)
+		STATUS_OK ||
+	    pass_cuts(rewrite, entry->key, err) != STATUS_OK)
 		return err->code;
 	if (rewrite->builder != NULL &&
 	    table_builder_size_bytes(rewrite->builder) >=
@@ -237,8 +248,7 @@ is_kept(struct rewrite *rewrite, struct entry *entry)
 	    leaks_contain(
 		rewrite->options->leaks, entry, rewrite->options->clock_ms);
 
-	if (only_hides(rewrite, entry->sequence) ||
-	    entry->sequence < range_set_cover(rewrite->ranges, entry->key))
+	if (entry->sequence < range_set_cover(rewrite->ranges, entry->key))
 		return false;
 	rewrite->result->expired_entries += has_expired;
 	if (has_expired || is_leaked) {
@@ -278,6 +288,7 @@ run(void *context, struct error *err)
 			status = iterator_next(entries, err);
 	}
 	if (status != STATUS_OK ||
+	    pass_cuts(rewrite, SLICE_EMPTY, err) != STATUS_OK ||
 	    write_ranges(rewrite, SLICE_EMPTY, err) != STATUS_OK ||
 	    finish_table(rewrite, err) != STATUS_OK)
 		return err->code;

@@ -55,7 +55,8 @@ struct rewrite_options {
 	uint64_t clock_ms; /* of the recovery point */
 	struct hold hold;
 	const struct leaks *leaks; /* NULL: none are known */
-	uint64_t hidden_above; /* sequences that only hide; 0: all go out */
+	const struct slice *cuts; /* ascending keys; each begins a new table */
+	size_t cut_count;
 	uint64_t disk_left_min; /* NO_SPACE rather than leave less; 0: none */
 	const _Atomic uint64_t *disk_left_min_now; /* raises that; or NULL */
 	_Atomic uint64_t *output_bytes; /* gets the size so far; or NULL */

@@ -24,9 +24,7 @@ struct table_file {
 	bool damaged; /* no compaction can read it */
 	bool has_leaks; /* it may hold leaked buckets: compaction/leaks.h */
 	bool is_linked; /* a backup shares the file; checked on a tight disk */
-	/* The last measurement against level 0 (compaction/shortage.h). */
-	uint64_t measured_sequence; /* the newest deletion that it included */
-	uint64_t rewrite_bytes; /* room for a rewrite that pays; 0: none does */
+	uint64_t hidden_bytes; /* estimated: compaction/garbage.h */
 };
 
 /* Takes the buffers of `summary`, which is empty afterwards. */

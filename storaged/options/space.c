@@ -17,7 +17,8 @@ space_fit(struct space_sizes *sizes)
 	    directory_share(disk, sizes->memtable_bytes, 32);
 	sizes->grown_memtable_bytes =
 	    directory_share(disk, sizes->grown_memtable_bytes, 256);
-	sizes->table_bytes = directory_share(disk, sizes->table_bytes, 32);
+	/* A merge in steps needs room for several tables. */
+	sizes->table_bytes = directory_share(disk, sizes->table_bytes, 128);
 }
 
 struct space_limits

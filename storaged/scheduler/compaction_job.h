@@ -1,12 +1,11 @@
 /*
- * compaction_job - runs the next compaction: the one that is due or, while the
- * disk is short, one that frees space.
+ * compaction_job - carries out one pick (compaction/pick.h).
  *
  * Moves and drops of tables need no reading, and are done at once. A table that
  * cannot be read is marked in the damage list, and its neighbours are compacted
  * without it.
  *
- * Threads  The engine's; tables are merged on the lane of compactions.
+ * Threads  The engine's; tables are merged on a lane.
  */
 #ifndef STORAGED_SCHEDULER_COMPACTION_JOB_H
 #define STORAGED_SCHEDULER_COMPACTION_JOB_H
@@ -25,15 +24,13 @@ struct compaction_job {
 	struct pick pick;
 	struct older_tables older;
 	struct error *found; /* of each input, if it could not be read */
-	uint64_t wanted_bytes; /* to be free, so that one can begin; or 0 */
-	uint64_t failed_bytes; /* the input of one that found no room */
-	unsigned failed_count; /* such merges in a row */
-	uint64_t next_try_ms; /* see find_failed_bytes() */
-	/* See compaction_level0_is_minor(). A requested flush resets it. */
-	uint64_t next_minor_ms;
-	uint64_t budget_bytes; /* what the running one may write */
-	uint64_t rewrite_bytes; /* measured for a pick with shadows */
-	uint64_t reclaimed_sequence; /* advances only on a tight disk */
+};
+
+enum compaction_outcome {
+	COMPACTION_NOT_ENDED,
+	COMPACTION_REPLACED_TABLES,
+	COMPACTION_LACKED_SPACE,
+	COMPACTION_FAILED,
 };
 
 void compaction_job_init(struct compaction_job *compaction,
@@ -43,23 +40,22 @@ void compaction_job_init(struct compaction_job *compaction,
 /* After the executor was closed. */
 void compaction_job_deinit(struct compaction_job *compaction);
 
-/* Begins what is due by `options`, if anything is. */
-enum status compaction_job_start(struct compaction_job *compaction,
-    const struct pick_options *options, struct error *err) MUST_CHECK;
+/* Takes a PICK_REWRITE, and starts it on the lane. */
+void compaction_job_start(struct compaction_job *compaction,
+    const struct pick *pick, const struct hold *hold, enum lane lane);
 
-/* Whether small tables of level 0 are many, and the disk has room for one. */
-bool compaction_job_gathers(const struct compaction_job *compaction,
-    const struct pick_options *options);
+/* Takes a move or a drop, and performs it. */
+enum status compaction_job_install(struct compaction_job *compaction,
+    struct pick *pick, struct error *err) MUST_CHECK;
 
-/* Begins to make one table of them then. */
-void compaction_job_gather(
-    struct compaction_job *compaction, const struct pick_options *options);
+/* Returns true from the start until the outcome is taken. */
+bool compaction_job_has_begun(const struct compaction_job *compaction);
 
 /*
  * Takes in what was made, if it has ended; a failure that may pass is noted in
  * the task.
  */
-enum status compaction_job_take(
-    struct compaction_job *compaction, struct error *err) MUST_CHECK;
+enum status compaction_job_take(struct compaction_job *compaction,
+    enum compaction_outcome *outcome, struct error *err) MUST_CHECK;
 
 #endif

@@ -14,12 +14,10 @@
 #include "common/os/path.h"
 #include "storaged/options/shard_config.h"
 #include "storaged/options/space.h"
+#include "storaged/scheduler/write_throttle.h"
 
 #define CHECK_MS 200
 #define TAKE_AGAIN_MS 5000
-
-/* Idle readers have left the tables that a compaction has replaced by then. */
-#define READERS_HOLD_MS 2000
 
 /* After this many failed compactions in a row, only deletes can free space. */
 #define FAILURES_MAX 5
@@ -36,6 +34,9 @@
 /* Between two looks at a short disk, whose room others may take. */
 #define SHORT_LOOK_BYTES ((uint64_t)1 << 20)
 
+/* Throttled writers keep this share of a memtable each second. */
+#define THROTTLE_DIVISOR 8
+
 /* Of the replicated log: the next one, and one made ahead. */
 #define LOG_SEGMENTS 2
 
@@ -49,6 +50,7 @@ struct disk_space {
 	uint64_t free_bytes; /* the reserve not among them */
 	struct disk_demand demand; /* at the last look */
 	struct disk_care care;
+	struct write_throttle throttle;
 	_Atomic uint64_t protected_bytes; /* see protect_writes() */
 	_Atomic uint64_t output_bytes; /* of the last merge, so far */
 	uint64_t near_bytes; /* that may be written before the next look */
@@ -62,11 +64,13 @@ struct disk_space {
 	bool is_for_compaction; /* see struct space_room */
 	uint64_t spare_ms; /* when that was last false */
 	unsigned failure_count; /* of compactions, since one replaced tables */
-	bool has_replaced; /* tables, since the last look */
 	/* Free space plus tables: last measured, and peaks of two periods. */
 	uint64_t capacity_bytes;
 	uint64_t peak_bytes[2];
 	uint64_t period_end_ms;
+	uint64_t
+	    replaced_bytes; /* of tables, since the disk was last settled */
+	uint64_t lent_bytes; /* see disk_space_lent_bytes() */
 	uint64_t next_check_ms;
 	uint64_t next_take_ms; /* of the reserve, after a failure; or never */
 };
@@ -229,6 +233,8 @@ disk_space_open(const struct shard_config *config, struct disk_space **out,
 
 	*out = NULL;
 	space->config = config;
+	space->throttle.bytes_per_s =
+	    options->memtable_bytes / THROTTLE_DIVISOR;
 	/* An operator may have removed the file from a disk without inodes. */
 	if ((open_reserve(space, err) != STATUS_OK &&
 		err->code != STATUS_NO_SPACE) ||
@@ -291,7 +297,8 @@ change_state(struct disk_space *space, enum space_state state)
 
 /*
  * A compaction may take all but the reserve for a while, to give more back:
- * what frees space is not refused for that.
+ * what frees space is not refused for that, nor other writes above the hard
+ * limit.
  */
 static enum space_state
 judge(
@@ -300,12 +307,16 @@ judge(
 	enum space_state state = space_judge(&space->limits, space->state,
 	    left_bytes(space), demand->owed_bytes);
 
+	if (state == SPACE_SOFT)
+		state = space_judge(&space->limits, space->state,
+		    left_bytes(space) + space->lent_bytes, demand->owed_bytes);
+
 	if (state != SPACE_HARD)
 		space->hard_ms = 0;
 	else if (space->hard_ms == 0 || demand->compacts)
 		space->hard_ms = now_ms;
 	if (state == SPACE_HARD && space->state != SPACE_HARD &&
-	    now_ms < space->hard_ms + READERS_HOLD_MS)
+	    now_ms < space->hard_ms + DISK_SPACE_READERS_HOLD_MS)
 		return SPACE_SOFT;
 	return state;
 }
@@ -314,7 +325,7 @@ judge(
 static void
 measure(struct disk_space *space, uint64_t owed_bytes)
 {
-	uint64_t left = left_bytes(space);
+	uint64_t left = left_bytes(space) + space->lent_bytes;
 	uint64_t kept = space->limits.soft_bytes + owed_bytes;
 	uint64_t step = space->care.kept_bytes / 2;
 
@@ -338,13 +349,19 @@ measure_capacity(
 	if (demand->compacts || space->has_compacted)
 		space->compacted_ms = now_ms;
 	space->has_compacted = demand->compacts;
-	space->is_settled = now_ms >= space->compacted_ms + READERS_HOLD_MS;
+	space->is_settled =
+	    now_ms >= space->compacted_ms + DISK_SPACE_READERS_HOLD_MS;
 	space->capacity_bytes = left_bytes(space) + demand->table_bytes;
-	space->has_replaced = false;
-	if (space->is_settled)
+	if (space->is_settled) {
 		space->peak_bytes[0] = space->peak_bytes[1] = 0;
+		space->replaced_bytes = 0;
+	}
 	space->peak_bytes[0] =
 	    u64_max(space->peak_bytes[0], space->capacity_bytes);
+	/* Other files may have grown too, and those do not give it back. */
+	space->lent_bytes = u64_min(disk_space_borrowed_bytes(space),
+	    space->replaced_bytes +
+		(demand->compacts ? space->output_bytes : 0));
 }
 
 /*
@@ -401,9 +418,9 @@ disk_space_check(
 	space->next_check_ms = now_ms + CHECK_MS;
 	if (look(space, &now, &ignored) != STATUS_OK)
 		return false;
+	measure_capacity(space, demand, now_ms);
 	change_state(space, judge(space, demand, now_ms));
 	measure(space, demand->owed_bytes);
-	measure_capacity(space, demand, now_ms);
 	space->is_for_compaction = compaction_needs_rest(space, demand, now_ms);
 	if (!space->is_for_compaction)
 		space->spare_ms = now_ms;
@@ -494,6 +511,24 @@ disk_space_admit(struct disk_space *space, const struct batch *batch,
 	    space->config->directory);
 }
 
+void
+disk_space_throttle_below(
+    struct disk_space *space, uint64_t headroom_bytes, uint64_t now_ms)
+{
+	write_throttle_update(&space->throttle, headroom_bytes, now_ms);
+}
+
+enum status
+disk_space_check_throttle(const struct disk_space *space, struct error *err)
+{
+	if (space->state == SPACE_OK &&
+	    write_throttle_holds(
+		&space->throttle, disk_space_lasting_headroom(space)))
+		return error_set(err, STATUS_BUSY,
+		    "writes wait while compaction frees disk space");
+	return STATUS_OK;
+}
+
 static void
 subtract(uint64_t *room, uint64_t bytes)
 {
@@ -513,6 +548,7 @@ disk_space_spend(struct disk_space *space, uint64_t bytes, struct error *err)
 		    "space on the disk of %s",
 		    bytes, space->config->directory);
 	space->unseen_bytes += bytes;
+	write_throttle_count(&space->throttle, bytes);
 	subtract(&space->collect_bytes, SPACE_BYTES_PER_BYTE * bytes);
 	subtract(&space->drain_bytes, SPACE_BYTES_PER_BYTE * bytes);
 	return STATUS_OK;
@@ -532,6 +568,24 @@ disk_space_headroom(const struct disk_space *space)
 		space->unseen_bytes);
 }
 
+int64_t
+disk_space_lasting_headroom(const struct disk_space *space)
+{
+	return disk_space_headroom(space) + (int64_t)space->lent_bytes;
+}
+
+uint64_t
+disk_space_lent_bytes(const struct disk_space *space)
+{
+	return space->lent_bytes;
+}
+
+uint64_t
+disk_space_lendable_bytes(const struct disk_space *space)
+{
+	return space->limits.soft_bytes - space->limits.hard_bytes;
+}
+
 const struct disk_demand *
 disk_space_demand(const struct disk_space *space)
 {
@@ -547,7 +601,7 @@ disk_space_note_start(struct disk_space *space, bool is_merge, uint64_t now_ms)
 	if (is_merge && now_ms >= space->period_end_ms) {
 		space->peak_bytes[1] = space->peak_bytes[0];
 		space->peak_bytes[0] = space->capacity_bytes;
-		space->period_end_ms = now_ms + READERS_HOLD_MS;
+		space->period_end_ms = now_ms + DISK_SPACE_READERS_HOLD_MS;
 	}
 }
 
@@ -558,14 +612,14 @@ disk_space_note_failure(struct disk_space *space)
 }
 
 void
-disk_space_note_replacement(struct disk_space *space)
+disk_space_note_replacement(struct disk_space *space, uint64_t bytes)
 {
+	space->replaced_bytes += bytes;
 	space->has_compacted = true;
 	space->is_settled = false;
-	space->has_replaced = true;
 	space->failure_count = 0;
-	if (space->care.reclaims_early)
-		space->next_check_ms = 0;
+	/* A merge that is picked by an outdated budget fails. */
+	space->next_check_ms = 0;
 }
 
 uint64_t
@@ -592,9 +646,7 @@ disk_space_is_settled(const struct disk_space *space)
 bool
 disk_space_pauses_compaction(const struct disk_space *space)
 {
-	/* A merge that is picked by an outdated budget fails. */
-	return space->care.pauses_compaction ||
-	    (space->care.reclaims_early && space->has_replaced);
+	return space->care.pauses_compaction;
 }
 
 void

@@ -18,6 +18,9 @@
 #include "common/base/space_room.h"
 #include "common/base/status.h"
 
+/* Idle readers have left the tables that a compaction has replaced by then. */
+#define DISK_SPACE_READERS_HOLD_MS 2000
+
 struct batch;
 struct disk_space;
 struct shard_config;
@@ -34,7 +37,7 @@ struct disk_demand {
 	uint64_t table_bytes; /* that it has already */
 	uint64_t needed_bytes; /* free ones, without which jobs would fail */
 	bool compacts; /* a compaction may hold some for a while */
-	uint64_t reclaimed_sequence; /* see shortage_reclaimed_sequence() */
+	uint64_t reclaimed_sequence; /* as in struct compactor */
 };
 
 /* Looks again, if it is time to, and sees to the reserve; true if it has. */
@@ -62,6 +65,14 @@ enum status
 disk_space_admit(struct disk_space *space, const struct batch *batch,
     uint64_t owed_bytes, uint64_t now_ms, struct error *err) MUST_CHECK;
 
+/* Slows writers down below this lasting headroom (write_throttle.h). 0: never. */
+void disk_space_throttle_below(
+    struct disk_space *space, uint64_t headroom_bytes, uint64_t now_ms);
+
+/* BUSY if the next write must wait for that reason. */
+enum status disk_space_check_throttle(
+    const struct disk_space *space, struct error *err) MUST_CHECK;
+
 /*
  * Counts what a batch is about to put into the memtable, which can be far more
  * than it carries. Refuses only a batch that disk_space_admit() has just taken
@@ -79,6 +90,18 @@ struct space_room disk_space_room(const struct disk_space *space);
 /* Returns about how many bytes may be written before the soft limit. */
 int64_t disk_space_headroom(const struct disk_space *space);
 
+/* Returns the headroom once compaction has given back what it was lent. */
+int64_t disk_space_lasting_headroom(const struct disk_space *space);
+
+/*
+ * Returns the borrowed bytes that compaction is sure to give back. They do not
+ * count against the soft limit.
+ */
+uint64_t disk_space_lent_bytes(const struct disk_space *space);
+
+/* Returns the room between the soft and the hard limit. */
+uint64_t disk_space_lendable_bytes(const struct disk_space *space);
+
 /* Returns the demand at the last look, which that headroom is based on. */
 const struct disk_demand *disk_space_demand(const struct disk_space *space);
 
@@ -89,8 +112,8 @@ disk_space_note_start(struct disk_space *space, bool is_merge, uint64_t now_ms);
 /* Call when a compaction fails. */
 void disk_space_note_failure(struct disk_space *space);
 
-/* Call when tables leave the catalog. */
-void disk_space_note_replacement(struct disk_space *space);
+/* Call when tables of that size leave the catalog. */
+void disk_space_note_replacement(struct disk_space *space, uint64_t bytes);
 
 /*
  * Returns the space that the last compaction takes for its output, or for the

@@ -12,7 +12,7 @@
 #include "storaged/compaction/reclaim.h"
 #include "storaged/manifest/damage_list.h"
 #include "storaged/options/shard_config.h"
-#include "storaged/scheduler/compaction_job.h"
+#include "storaged/scheduler/compactor.h"
 #include "storaged/scheduler/disk_space.h"
 #include "storaged/scheduler/engine_status.h"
 #include "storaged/scheduler/flush_job.h"
@@ -25,10 +25,7 @@
 /* Memtables that recovery lets wait. */
 #define FROZEN_RECOVERY_MAX 2
 
-/* See struct pick_options; and from half the last on writes are delayed. */
-#define LEVEL0_COUNT_QUIET 4
-#define LEVEL0_COUNT_TRIGGER 8
-#define LEVEL0_COUNT_DUE 16
+/* Writes are delayed from half this many tables of level 0. */
 #define LEVEL0_COUNT_MAX 48
 
 /* This long after the last flush, no other is expected soon. */
@@ -62,8 +59,7 @@ struct scheduler {
 	struct journal *journal; /* NULL: there is none */
 	struct task_group group;
 	struct flush_job flush;
-	struct compaction_job gathering; /* within level 0 */
-	struct compaction_job compaction; /* from level to level */
+	struct compactor compactor;
 	struct memtable_job memtable;
 	struct segment_task {
 		struct task task; /* first: a task is cast back */
@@ -74,7 +70,6 @@ struct scheduler {
 	struct suspects *suspects;
 	struct leak_search *leak_search;
 	struct damage_list damage; /* tables that were found damaged */
-	struct pick_options pick;
 	uint64_t export_end_sequence; /* UINT64_MAX while slots are copied */
 	bool keeps_tables; /* see engine_options.h */
 	/* The writes applied since the last memtable was frozen. */
@@ -116,27 +111,13 @@ scheduler_create(const struct shard_config *config, struct tree *tree,
 	scheduler->config = config;
 	scheduler->tree = tree;
 	scheduler->space = space;
-	scheduler->pick = (struct pick_options){
-	    .level0_count_trigger = LEVEL0_COUNT_TRIGGER,
-	    .level0_count_quiet = LEVEL0_COUNT_QUIET,
-	    .level0_count_due = LEVEL0_COUNT_DUE,
-	    .level0_small_bytes = 4 * config->options.memtable_bytes,
-	    .level1_bytes_max = config->options.level1_bytes_max,
-	    .level_multiplier = 10,
-	    /* The journal may set the clock back: recovery drops nothing. */
-	    .hold.clock_ms_max = 1,
-	};
 	scheduler->keeps_tables = config->options.keeps_tables;
-	for (unsigned i = 0; i < LEVEL_COUNT; i++)
-		scheduler->pick.compression[i] = config->options.compression[i];
 	task_group_init(group, executor);
 	scheduler->suspects =
 	    suspects_create(config, &scheduler->damage, executor);
 	scheduler->leak_search = leak_search_create(config, tree, executor);
 	flush_job_init(&scheduler->flush, config, tree, space, group);
-	compaction_job_init(&scheduler->gathering, config, tree, space,
-	    &scheduler->damage, group);
-	compaction_job_init(&scheduler->compaction, config, tree, space,
+	compactor_init(&scheduler->compactor, config, tree, space,
 	    &scheduler->damage, group);
 	memtable_job_init(&scheduler->memtable, config, tree, space, group);
 	task_init(
@@ -151,8 +132,7 @@ scheduler_close(struct scheduler *scheduler)
 	if (scheduler == NULL)
 		return;
 	rewrite_result_deinit(&scheduler->flush.rewrite.result);
-	compaction_job_deinit(&scheduler->gathering);
-	compaction_job_deinit(&scheduler->compaction);
+	compactor_deinit(&scheduler->compactor);
 	memtable_job_deinit(&scheduler->memtable);
 	journal_spare_close(scheduler->segment.made);
 	scrub_close(scheduler->scrub);
@@ -205,6 +185,8 @@ take_spares(struct scheduler *scheduler, struct error *err)
 static enum status
 take_flush(struct scheduler *scheduler, struct error *err)
 {
+	uint64_t before = catalog_bytes(tree_catalog(scheduler->tree));
+	uint64_t after;
 	uint64_t sequence;
 	bool has_flushed;
 	struct error kept;
@@ -213,7 +195,13 @@ take_flush(struct scheduler *scheduler, struct error *err)
 		return err->code;
 	if (!has_flushed)
 		return STATUS_OK;
-	scheduler->flushed_ms = scheduler->group.now_ms;
+	after = catalog_bytes(tree_catalog(scheduler->tree));
+	/* A flush of the clock alone does not end a quiet time. */
+	if (after > before) {
+		scheduler->flushed_ms = scheduler->group.now_ms;
+		garbage_survey_note_change(
+		    &scheduler->compactor.survey, after - before);
+	}
 	sequence = tree_catalog(scheduler->tree)->recovery.sequence;
 	/* Segments that cannot be released now go with the next flush. */
 	if (scheduler->journal != NULL &&
@@ -266,47 +254,40 @@ is_flush_due(const struct scheduler *scheduler)
 		disk_space_is_tight(scheduler->space));
 }
 
-static bool
-has_begun(const struct compaction_job *compaction)
-{
-	const struct task *task = &compaction->rewrite.task;
-
-	return task->running || task->finished;
-}
-
 /* A compaction that has begun would keep the leaks in its new tables. */
 static void
 step_leak_search(struct scheduler *scheduler)
 {
 	struct leak_search *search = scheduler->leak_search;
+	struct compactor *compactor = &scheduler->compactor;
 	uint64_t sequence = leak_search_step(search);
 
 	if (sequence > scheduler->wanted_sequence)
 		scheduler->wanted_sequence = sequence;
-	if (sequence == 0 || has_begun(&scheduler->compaction) ||
-	    has_begun(&scheduler->gathering) ||
+	if (sequence == 0 || compaction_job_has_begun(&compactor->merging) ||
+	    compaction_job_has_begun(&compactor->gathering) ||
 	    sequence > tree_catalog(scheduler->tree)->recovery.sequence)
 		return;
-	scheduler->compaction.leaks = leak_search_publish(search);
-	scheduler->gathering.leaks = scheduler->compaction.leaks;
+	compactor->merging.leaks = leak_search_publish(search);
+	compactor->gathering.leaks = compactor->merging.leaks;
 }
 
 static enum status
 step_jobs(struct scheduler *scheduler, struct error *err)
 {
 	struct flush_job *flush = &scheduler->flush;
-	struct compaction_job *compaction = &scheduler->compaction;
+	struct compactor *compactor = &scheduler->compactor;
 	bool can_change = false;
 
 	if (scheduler->wanted_sequence >
 	    tree_catalog(scheduler->tree)->recovery.sequence)
-		compaction->next_minor_ms = 0;
+		compactor->next_minor_ms = 0;
 	(void)executor_poll(scheduler->group.executor);
 	if (take_spares(scheduler, err) != STATUS_OK ||
 	    take_flush(scheduler, err) != STATUS_OK ||
-	    compaction_job_take(&scheduler->gathering, err) != STATUS_OK ||
-	    compaction_job_take(compaction, err) != STATUS_OK)
+	    compactor_take(compactor, err) != STATUS_OK)
 		return err->code;
+	scheduler_check_space(scheduler, scheduler->group.now_ms);
 	step_leak_search(scheduler);
 	if (prepare_change(scheduler, &can_change, err) != STATUS_OK)
 		return err->code;
@@ -314,7 +295,7 @@ step_jobs(struct scheduler *scheduler, struct error *err)
 	memtable_job_step(&scheduler->memtable, scheduler->journal);
 	if (can_change && task_is_idle(&flush->rewrite.task) &&
 	    is_flush_due(scheduler))
-		flush_job_start(flush, &scheduler->pick.hold);
+		flush_job_start(flush, &scheduler->compactor.options.hold);
 	if (scheduler->journal != NULL &&
 	    task_is_idle(&scheduler->segment.task) &&
 	    journal_wants_spare(scheduler->journal) &&
@@ -323,18 +304,8 @@ step_jobs(struct scheduler *scheduler, struct error *err)
 	if (!can_change || scheduler->keeps_tables ||
 	    sync_point_skips("compaction"))
 		return STATUS_OK;
-	scheduler->pick.quiet =
-	    scheduler->group.now_ms >= scheduler->flushed_ms + QUIET_MS;
-	scheduler->pick.is_disk_tight = disk_space_is_tight(scheduler->space);
-	scheduler->pick.defers_minor_merges =
-	    scheduler->group.now_ms < compaction->next_minor_ms;
-	if (task_is_idle(&compaction->rewrite.task) &&
-	    compaction_job_start(compaction, &scheduler->pick, err) !=
-		STATUS_OK)
-		return err->code;
-	if (task_is_idle(&scheduler->gathering.rewrite.task))
-		compaction_job_gather(&scheduler->gathering, &scheduler->pick);
-	return STATUS_OK;
+	return compactor_start(compactor,
+	    scheduler->group.now_ms >= scheduler->flushed_ms + QUIET_MS, err);
 }
 
 /* Writes must not wait for a compaction that corruption makes impossible. */
@@ -347,9 +318,9 @@ watch_damage(struct scheduler *scheduler)
 	scheduler_suspect_table(scheduler, tree_take_damaged(scheduler->tree));
 	suspects_step(scheduler->suspects, catalog);
 	damage_list_review(damage, catalog);
-	scheduler->pick.stuck_levels = damage->count == 0
+	scheduler->compactor.options.stuck_levels = damage->count == 0
 	    ? 0
-	    : compaction_stuck_levels(catalog, &scheduler->pick);
+	    : compaction_stuck_levels(catalog, &scheduler->compactor.options);
 	metrics_set(METRIC_DAMAGED_TABLES, 0, 0, damage->count);
 }
 
@@ -379,7 +350,7 @@ watch_reclaim(struct scheduler *scheduler)
 	    METRIC_RECLAIM_LAG, 0, 0, scheduler->reclaim_lag_ms * 1000000);
 	/* A flush cannot reclaim keys that expire after the store clock. */
 	scheduler->waiting_bytes = reclaim_waiting_bytes(
-	    catalog, &scheduler->pick.hold, shown.store_clock_ms);
+	    catalog, &scheduler->compactor.options.hold, shown.store_clock_ms);
 	if (bytes != scheduler->unfrozen.bytes) {
 		scheduler->unfrozen.bytes = bytes;
 		scheduler->unfrozen.still_since_ms = scheduler->group.now_ms;
@@ -395,6 +366,8 @@ scheduler_step(struct scheduler *scheduler, uint64_t now_ms, struct error *err)
 		return STATUS_OK;
 	if (step_jobs(scheduler, err) != STATUS_OK)
 		return err->code;
+	disk_space_throttle_below(scheduler->space,
+	    compactor_needed_headroom(&scheduler->compactor), now_ms);
 	if (scheduler->scrub != NULL)
 		scrub_step(
 		    scheduler->scrub, tree_catalog(scheduler->tree), now_ms);
@@ -412,20 +385,17 @@ scheduler_is_due(const struct scheduler *scheduler)
 bool
 scheduler_is_busy(const struct scheduler *scheduler)
 {
-	const struct catalog *catalog = tree_catalog(scheduler->tree);
-	struct pick pick;
-	bool is_due;
+	return executor_is_busy(scheduler->group.executor) ||
+	    tree_frozen_count(scheduler->tree) > 0 ||
+	    (!scheduler->keeps_tables &&
+		compactor_has_work(&scheduler->compactor));
+}
 
-	if (executor_is_busy(scheduler->group.executor) ||
-	    tree_frozen_count(scheduler->tree) > 0)
-		return true;
-	if (scheduler->keeps_tables)
-		return false;
-	pick = compaction_pick(catalog, &scheduler->pick);
-	is_due = pick.kind != PICK_NOTHING;
-	compaction_pick_deinit(&pick);
-	return is_due ||
-	    compaction_job_gathers(&scheduler->gathering, &scheduler->pick);
+bool
+scheduler_needs_space(const struct scheduler *scheduler)
+{
+	return disk_space_is_tight(scheduler->space) ||
+	    scheduler->compactor.options.is_thorough;
 }
 
 bool
@@ -439,7 +409,7 @@ static uint64_t
 needed_bytes(const struct scheduler *scheduler)
 {
 	const struct frozen_memtable *oldest = tree_frozen(scheduler->tree, 0);
-	uint64_t needed = scheduler->compaction.wanted_bytes;
+	uint64_t needed = scheduler->compactor.wanted_bytes;
 
 	if (oldest != NULL) {
 		uint64_t used =
@@ -467,9 +437,9 @@ scheduler_check_space(struct scheduler *scheduler, uint64_t now_ms)
 	    .owed_bytes = tree_memtable_bytes(scheduler->tree),
 	    .table_bytes = catalog_bytes(tree_catalog(scheduler->tree)),
 	    .needed_bytes = needed_bytes(scheduler),
-	    .compacts = scheduler->compaction.rewrite.task.running ||
-		scheduler->gathering.rewrite.task.running,
-	    .reclaimed_sequence = scheduler->compaction.reclaimed_sequence,
+	    .compacts = scheduler->compactor.merging.rewrite.task.running ||
+		scheduler->compactor.gathering.rewrite.task.running,
+	    .reclaimed_sequence = scheduler->compactor.reclaimed_sequence,
 	};
 
 	if (!disk_space_check(space, &demand, now_ms))
@@ -478,8 +448,8 @@ scheduler_check_space(struct scheduler *scheduler, uint64_t now_ms)
 	scheduler->group.now_ms = now_ms;
 	scheduler->group.free_bytes = disk_space_free_bytes(space);
 	task_hurry(&scheduler->flush.rewrite.task);
-	task_hurry(&scheduler->gathering.rewrite.task);
-	task_hurry(&scheduler->compaction.rewrite.task);
+	task_hurry(&scheduler->compactor.gathering.rewrite.task);
+	task_hurry(&scheduler->compactor.merging.rewrite.task);
 	task_hurry(&scheduler->memtable.task);
 	task_hurry(&scheduler->segment.task);
 	/* One is enough for the next change of segment, if there is room. */
@@ -492,7 +462,7 @@ struct admission_load
 scheduler_load(const struct scheduler *scheduler)
 {
 	const struct catalog *catalog = tree_catalog(scheduler->tree);
-	const struct pick_options *pick = &scheduler->pick;
+	const struct pick_options *pick = &scheduler->compactor.options;
 
 	return (struct admission_load){
 	    .frozen_count = tree_frozen_count(scheduler->tree),
@@ -567,13 +537,19 @@ void
 scheduler_request_flush(struct scheduler *scheduler, uint64_t sequence)
 {
 	scheduler->wanted_sequence = sequence;
-	scheduler->compaction.next_minor_ms = 0;
+	scheduler->compactor.next_minor_ms = 0;
 	/* The caller may have freed space, so retry failed jobs at once. */
 	task_forget(&scheduler->flush.rewrite.task);
-	task_forget(&scheduler->gathering.rewrite.task);
-	task_forget(&scheduler->compaction.rewrite.task);
+	task_forget(&scheduler->compactor.gathering.rewrite.task);
+	task_forget(&scheduler->compactor.merging.rewrite.task);
 	task_forget(&scheduler->memtable.task);
 	task_forget(&scheduler->segment.task);
+}
+
+void
+scheduler_request_compaction(struct scheduler *scheduler)
+{
+	compactor_request(&scheduler->compactor, scheduler->wanted_sequence);
 }
 
 static bool
@@ -684,7 +660,7 @@ scheduler_flush_in_recovery(
 	if (!may_wait ||
 	    disk_space_is_there(scheduler->space, tree_memtable_bytes(tree)))
 		status = flush_job_run(
-		    &scheduler->flush, &scheduler->pick.hold, err);
+		    &scheduler->flush, &scheduler->compactor.options.hold, err);
 	memtable_job_plan_recovery(&scheduler->memtable, status == STATUS_OK);
 	return status == STATUS_NO_SPACE && may_wait ? STATUS_OK : status;
 }
@@ -692,20 +668,21 @@ scheduler_flush_in_recovery(
 void
 scheduler_set_hold(struct scheduler *scheduler, const struct hold *hold)
 {
-	uint64_t tombstones_after = scheduler->pick.hold.tombstones_after;
+	uint64_t tombstones_after =
+	    scheduler->compactor.options.hold.tombstones_after;
 
-	scheduler->pick.hold = *hold;
-	scheduler->pick.hold.tombstones_after = tombstones_after;
+	scheduler->compactor.options.hold = *hold;
+	scheduler->compactor.options.hold.tombstones_after = tombstones_after;
 	if (tree_catalog(scheduler->tree)->recovery.sequence >=
 	    scheduler->export_end_sequence)
-		scheduler->pick.hold.tombstones_after = 0;
+		scheduler->compactor.options.hold.tombstones_after = 0;
 }
 
 void
 scheduler_keep_tombstones(
     struct scheduler *scheduler, uint64_t after, uint64_t applied_sequence)
 {
-	uint64_t *kept = &scheduler->pick.hold.tombstones_after;
+	uint64_t *kept = &scheduler->compactor.options.hold.tombstones_after;
 
 	if (after != 0 && (*kept == 0 || after < *kept))
 		*kept = after;
@@ -718,24 +695,27 @@ scheduler_keep_tombstones(
 bool
 scheduler_drops_beyond_hold(const struct scheduler *scheduler)
 {
-	uint64_t clock_ms = scheduler->pick.hold.clock_ms_max;
+	uint64_t clock_ms = scheduler->compactor.options.hold.clock_ms_max;
 
 	return rewrite_job_drops_after(&scheduler->flush.rewrite, clock_ms) ||
-	    rewrite_job_drops_after(&scheduler->gathering.rewrite, clock_ms) ||
-	    rewrite_job_drops_after(&scheduler->compaction.rewrite, clock_ms);
+	    rewrite_job_drops_after(
+		&scheduler->compactor.gathering.rewrite, clock_ms) ||
+	    rewrite_job_drops_after(
+		&scheduler->compactor.merging.rewrite, clock_ms);
 }
 
 const char *
 scheduler_trouble(const struct scheduler *scheduler)
 {
 	const char *flush = scheduler_flush_trouble(scheduler);
-	const char *gathering = scheduler->gathering.rewrite.task.trouble;
+	const char *gathering =
+	    scheduler->compactor.gathering.rewrite.task.trouble;
 
 	if (flush[0] != '\0')
 		return flush;
 	return gathering[0] != '\0'
 	    ? gathering
-	    : scheduler->compaction.rewrite.task.trouble;
+	    : scheduler->compactor.merging.rewrite.task.trouble;
 }
 
 const char *
@@ -780,7 +760,8 @@ scheduler_status(const struct scheduler *scheduler, struct engine_status *out)
 	    .table_count = catalog_table_count(catalog),
 	    .old_table_count = catalog_old_table_count(catalog),
 	    .compaction_debt_bytes =
-		compaction_debt_bytes(catalog, &scheduler->pick),
+		compaction_debt_bytes(catalog, &scheduler->compactor.options),
+	    .compaction_lacks_bytes = scheduler->compactor.lacking_bytes,
 	    .expired_bytes = scheduler->expired_bytes,
 	    .reclaim_lag_ms = scheduler->reclaim_lag_ms,
 	    .disk_free_bytes = disk_space_free_bytes(scheduler->space),

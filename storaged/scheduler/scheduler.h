@@ -54,6 +54,9 @@ bool scheduler_is_due(const struct scheduler *scheduler);
 /* True while jobs are under way or one is due. */
 bool scheduler_is_busy(const struct scheduler *scheduler);
 
+/* Returns true if removed tables must return their space at once. */
+bool scheduler_needs_space(const struct scheduler *scheduler);
+
 /* True while the next memtable is being made ahead. */
 bool scheduler_makes_memtable(const struct scheduler *scheduler);
 
@@ -97,6 +100,9 @@ bool scheduler_has_unfrozen(const struct scheduler *scheduler);
 
 /* Has all up to `sequence` be in tables soon. */
 void scheduler_request_flush(struct scheduler *scheduler, uint64_t sequence);
+
+/* After the requested flush, removes all garbage that the disk has room for. */
+void scheduler_request_compaction(struct scheduler *scheduler);
 
 /*
  * True if the active memtable should be frozen now. If a grown spare would

@@ -235,18 +235,22 @@ static bool
 answer_waiting(struct service *service, const struct waiting *waiting)
 {
 	struct engine_status status;
+	struct error outcome = {0};
 	const char *trouble;
 
 	engine_status(service->engine, &status);
 	trouble = waiting->settled ? status.trouble : status.flush_trouble;
 	if (trouble[0] != '\0')
-		ipc_request_reply(waiting->request, STATUS_UNAVAILABLE,
-		    slice_of_string(trouble));
-	else if (status.recovery_sequence >= waiting->sequence &&
-	    !(waiting->settled && engine_busy(service->engine)))
-		ipc_request_reply(waiting->request, STATUS_OK, SLICE_EMPTY);
-	else
+		error_set(&outcome, STATUS_UNAVAILABLE, "%s", trouble);
+	else if (status.recovery_sequence < waiting->sequence ||
+	    (waiting->settled && engine_busy(service->engine)))
 		return false;
+	else if (waiting->settled && status.compaction_lacks_bytes > 0)
+		error_set(&outcome, STATUS_NO_SPACE,
+		    "the disk has no room to compact all tables; free at least "
+		    "%" PRIu64 " bytes, and try again",
+		    status.compaction_lacks_bytes);
+	reply_error(waiting->request, &outcome);
 	return true;
 }
 
@@ -295,7 +299,9 @@ flush(struct service *service, struct ipc_request *request, enum ipc_type type)
 	}
 	service->waiting[service->waiting_count++] = (struct waiting){
 	    .request = request,
-	    .sequence = engine_request_flush(service->engine),
+	    .sequence = type == IPC_COMPACT
+		? engine_request_compaction(service->engine)
+		: engine_request_flush(service->engine),
 	    .settled = type == IPC_COMPACT,
 	};
 	tick(service);

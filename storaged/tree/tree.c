@@ -233,7 +233,7 @@ tree_reserve_numbers(
 	return STATUS_OK;
 }
 
-/* What a manifest begins with, and the first view of it. */
+/* What a manifest begins with. */
 static enum status
 open_files(struct tree *tree, uint64_t manifest_number, struct error *err)
 {
@@ -261,6 +261,12 @@ open_files(struct tree *tree, uint64_t manifest_number, struct error *err)
 	if (tree_make_writable(tree, err) != STATUS_OK &&
 	    err->code != STATUS_NO_SPACE)
 		return err->code;
+	return STATUS_OK;
+}
+
+enum status
+tree_open_view(struct tree *tree, struct error *err)
+{
 	return renew_view(tree, err);
 }
 
@@ -558,7 +564,7 @@ tree_install_tables(struct tree *tree, struct table_file *const *removed,
 	for (size_t i = 0; i < added_count; i++)
 		catalog_add(&tree->catalog, added[i]);
 	tree_note_installed(tree);
-	status = renew_view(tree, err);
+	status = tree->view == NULL ? STATUS_OK : renew_view(tree, err);
 	for (size_t i = 0; status == STATUS_OK && i < removed_count; i++)
 		removal_add_table(&tree->removal, numbers[i]);
 	mem_free(numbers);

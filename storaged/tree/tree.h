@@ -48,14 +48,19 @@ struct frozen_memtable {
 };
 
 /*
- * Reads the manifest, which has that number. The tree can then be written to
- * and asked, but no reader sees it before tree_go_live(). Borrows `config` and
- * the executor, which removes what leaves.
+ * Reads the manifest, which has that number. Its tables can then be replaced.
+ * Borrows `config` and the executor, which removes what leaves.
  */
 enum status
 tree_open(const struct shard_config *config, uint64_t manifest_number,
     struct executor *executor, struct tree **out, struct error *err) MUST_CHECK;
 void tree_close(struct tree *tree);
+
+/*
+ * Opens all tables. The tree can then be written to and read, but no other
+ * process sees it before tree_go_live().
+ */
+enum status tree_open_view(struct tree *tree, struct error *err) MUST_CHECK;
 
 /*
  * Must succeed before a table is created, moved or removed. A tree that was
@@ -266,5 +271,8 @@ bool tree_has_deadline(
 
 /* Bytes of all memtables. */
 uint64_t tree_memtable_bytes(const struct tree *tree);
+
+/* Updates `is_linked` of the next few tables, and returns the linked bytes. */
+uint64_t tree_measure_linked_bytes(struct tree *tree);
 
 #endif

@@ -51,6 +51,7 @@ struct tree {
 	uint64_t first_sequence; /* of the active memtable */
 	uint64_t published_sequence; /* once live */
 	uint64_t store_clock_ms;
+	size_t link_round; /* selects the tables whose links are checked next */
 };
 
 /* Makes a memtable of the planned size, or a larger one if `need` takes it. */

@@ -2,47 +2,12 @@
 #include "storaged/usage/usage_state.h"
 
 #include <inttypes.h>
-#include <sys/stat.h>
 
 #include "common/base/arithmetic.h"
 #include "common/log/log.h"
-#include "common/store/store_layout.h"
 #include "storaged/options/shard_config.h"
 #include "storaged/scheduler/disk_space.h"
 #include "storaged/tree/tree.h"
-
-#define LINK_CHECKS_PER_STEP 64
-
-static bool
-has_second_link(const struct usage *usage, const struct table_file *table)
-{
-	char path[PATH_BYTES_MAX];
-	struct stat info;
-
-	store_table_path(path, usage->config->directory, table->summary.number);
-	return lstat(path, &info) == 0 && info.st_nlink > 1;
-}
-
-/* Returns the bytes of the linked tables, of which it checks the next few. */
-static uint64_t
-measure_linked_bytes(struct usage *usage)
-{
-	const struct catalog *catalog = tree_catalog(usage->tree);
-	size_t rounds = catalog_table_count(catalog) / LINK_CHECKS_PER_STEP + 1;
-	struct catalog_cursor cursor = {0};
-	struct table_file *table;
-	uint64_t bytes = 0;
-
-	usage->link_round = (usage->link_round + 1) % rounds;
-	for (size_t i = 0; (table = catalog_next(catalog, &cursor)) != NULL;
-	     i++) {
-		if (i % rounds == usage->link_round)
-			table->is_linked = has_second_link(usage, table);
-		if (table->is_linked)
-			bytes += table->summary.size_bytes;
-	}
-	return bytes;
-}
 
 /* Returns the number of caches. */
 static size_t
@@ -137,7 +102,7 @@ usage_follow_disk(struct usage *usage)
 	publish_floor(usage, &facts);
 	/* Links take system calls to find, and matter only near the reserve. */
 	if (disk_pressure_plan(&facts, plan).reclaims_early)
-		facts.linked_bytes = measure_linked_bytes(usage);
+		facts.linked_bytes = tree_measure_linked_bytes(usage->tree);
 	*plan = disk_pressure_plan(&facts, plan);
 	disk_space_set_care(usage->space,
 	    (struct disk_care){.kept_bytes = plan->kept_bytes,

@@ -69,7 +69,6 @@ struct usage {
 	struct quota quotas[SIZE_LIMIT_COUNT];
 	struct disk_plan disk_plan; /* for this node's disk */
 	uint64_t disk_cap_bytes; /* in force, as in struct disk_plan */
-	size_t link_round; /* of the check for linked tables */
 	/* Since the last publication: */
 	uint64_t evicted_counts[SHARED_LIMIT];
 	uint32_t used[USED_HASHES_MAX];

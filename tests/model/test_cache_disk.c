@@ -218,7 +218,7 @@ a_stalled_follower_falls_behind(void)
 		cache_world_write(world, 1, LIMIT);
 		assert_not_shrunk(world);
 	}
-	CU_ASSERT_NOT_EQUAL(cache_world_space(follower), SPACE_OK);
+	CU_ASSERT_TRUE(follower->applied_index < world->log_count);
 	cache_world_close(world);
 }
 

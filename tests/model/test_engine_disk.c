@@ -35,6 +35,7 @@ struct stage {
 	struct small_disk *disk; /* NULL: a real one */
 	struct engine_driver driver;
 	unsigned next_key;
+	unsigned key_count; /* later puts only overwrite; 0: no limit */
 	unsigned long long refused;
 	unsigned long long written;
 };
@@ -198,7 +199,9 @@ put_some(struct stage *stage, struct error *err)
 		for (size_t b = 0; b < size; b++)
 			values[i][b] = (uint8_t)rng_below(rng, 256);
 		snprintf(keys[i], sizeof(keys[i]), "key-%08u",
-		    rng_below(rng, 4) == 0 && stage->next_key > 0
+		    stage->next_key > 0 &&
+			    (stage->next_key == stage->key_count ||
+				rng_below(rng, 4) == 0)
 			? (unsigned)rng_below(rng, stage->next_key)
 			: stage->next_key++);
 		commands[i] = (struct command){
@@ -287,7 +290,7 @@ delete_range(struct stage *stage, struct error *err)
 
 /* By itself, within a minute of the engine's time. */
 static void
-await_writes(struct stage *stage)
+await_write(struct stage *stage)
 {
 	struct error err;
 	enum status status = STATUS_NO_SPACE;
@@ -307,6 +310,12 @@ await_writes(struct stage *stage)
 			    (unsigned long long)now.levels[i].bytes);
 	}
 	CU_ASSERT_EQUAL_FATAL(status, STATUS_OK);
+}
+
+static void
+await_writes(struct stage *stage)
+{
+	await_write(stage);
 	check(stage);
 }
 
@@ -424,29 +433,51 @@ table_bytes(const struct stage *stage)
 	return now.table_bytes;
 }
 
-/* Level 0 holds much of the data, and no merge with level 1 has room. */
+/* Leaves everything in level 0, where no merge of it has room. */
+static void
+fill_without_compaction(struct stage *stage, unsigned key_count)
+{
+	struct engine_options *options = &stage->driver.options;
+	struct error err;
+
+	set_up_on(stage, DISK_BYTES);
+	options->memtable_bytes = 256 << 10;
+	options->keeps_tables = true;
+	stage->key_count = key_count;
+	ASSERT_OK(engine_driver_reopen(&stage->driver, &err), &err);
+	fill(stage);
+	options->keeps_tables = false;
+	restart(stage);
+}
+
 static void
 tables_of_level_0_shrink_on_a_short_disk(void)
 {
 	struct stage stage;
-	struct engine_status now;
 	struct error err;
 	uint64_t full_bytes;
 
-	set_up_on(&stage, DISK_BYTES);
-	stage.driver.options.memtable_bytes = 256 << 10;
-	ASSERT_OK(engine_driver_reopen(&stage.driver, &err), &err);
-	fill(&stage);
-	pass(&stage, 50);
-	fill(&stage);
-	engine_status(stage.driver.engine, &now);
-	CU_ASSERT_TRUE(now.levels[0].bytes > now.disk_free_bytes);
-	full_bytes = now.table_bytes;
-	ASSERT_OK(delete_some(&stage, 20, &err), &err);
+	fill_without_compaction(&stage, 0);
+	full_bytes = table_bytes(&stage);
+	ASSERT_OK(delete_some(&stage, 30, &err), &err);
 	for (int i = 0; i < 600 && table_bytes(&stage) > full_bytes * 4 / 5;
 	     i++)
 		pass(&stage, 1);
 	CU_ASSERT_TRUE(table_bytes(&stage) <= full_bytes * 4 / 5);
+	check(&stage);
+	restart(&stage);
+	tear_down(&stage);
+}
+
+static void
+a_disk_full_of_overwritten_values_recovers_by_itself(void)
+{
+	struct stage stage;
+
+	/* The values have 2,000 bytes on average: half of the disk. */
+	fill_without_compaction(&stage, DISK_BYTES / 4000);
+	for (unsigned i = 0; i < stage.key_count / BATCH; i++)
+		await_write(&stage);
 	check(&stage);
 	restart(&stage);
 	tear_down(&stage);
@@ -580,6 +611,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(full_disk_refuses_and_comes_back_by_itself),
 	    SUITE_CASE(deletes_make_room_on_a_disk_of_any_size),
 	    SUITE_CASE(tables_of_level_0_shrink_on_a_short_disk),
+	    SUITE_CASE(a_disk_full_of_overwritten_values_recovers_by_itself),
 	    SUITE_CASE(disk_that_sets_nothing_aside_is_asked_once),
 	    SUITE_CASE(disk_that_others_fill_at_any_moment_loses_nothing),
 	};

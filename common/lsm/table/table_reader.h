@@ -104,6 +104,10 @@ enum status
 table_reader_first_entry(struct table_reader *reader, uint64_t block,
     struct table_pin *pin, struct entry *out, struct error *err) MUST_CHECK;
 
+/* Like that, for the entry with `share` (0 to 1) of the bytes before it. */
+enum status table_reader_entry_at(struct table_reader *reader, double share,
+    struct table_pin *pin, struct entry *out, struct error *err) MUST_CHECK;
+
 /* About how many of its entries lie before the key. */
 enum status table_reader_rank(struct table_reader *reader, struct slice key,
     uint64_t *out, struct error *err) MUST_CHECK;

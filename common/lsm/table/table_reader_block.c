@@ -276,34 +276,69 @@ table_reader_find_large(struct table_reader *reader, uint64_t *next,
 	return STATUS_OK;
 }
 
+/* Reads the entry that has `share` of the block's bytes before it. */
 static enum status
-read_first_entry(struct table_reader *reader, uint64_t number,
+read_entry(struct table_reader *reader, uint64_t number, double share,
     struct table_pin *pin, struct entry *out, struct error *err)
 {
 	struct open_block block;
 	uint8_t *key;
-	uint32_t next;
+	uint32_t position;
+	uint32_t next = 0;
 
 	if (table_reader_block_afresh(reader, number, pin, &block, err) !=
 	    STATUS_OK)
 		return err->code;
-	if (!block_entry_read(
-		block.view.data, block.view.entries_size, 0, out, &next))
-		return table_reader_block_error(
-		    number, "malformed first entry", err);
+	do {
+		position = next;
+		if (!block_entry_read(block.view.data, block.view.entries_size,
+			position, out, &next))
+			return table_reader_block_error(
+			    number, "malformed entry", err);
+	} while (next < share * block.view.entries_size);
 	if (!block.is_mapped)
 		return STATUS_OK;
 	key = table_pin_room(pin, out->key.size);
 	memcpy(key, out->key.data, out->key.size);
 	out->key.data = key;
-	return table_reader_verify_head(reader, block.view.data, out, err);
+	return table_reader_verify_head(
+	    reader, block.view.data + position, out, err);
 }
 
 enum status
 table_reader_first_entry(struct table_reader *reader, uint64_t number,
     struct table_pin *pin, struct entry *out, struct error *err)
 {
-	return read_first_entry(reader, number, pin, out, err) == STATUS_OK
+	return read_entry(reader, number, 0, pin, out, err) == STATUS_OK
+	    ? STATUS_OK
+	    : table_reader_wrap(reader, err);
+}
+
+enum status
+table_reader_entry_at(struct table_reader *reader, double share,
+    struct table_pin *pin, struct entry *out, struct error *err)
+{
+	uint64_t end = reader->sections[TABLE_SECTION_BLOCKS].size;
+	uint64_t offset = (uint64_t)(share * (double)end);
+	uint64_t start = 0;
+	uint64_t low = 0;
+	uint64_t high = reader->block_count;
+
+	/* The records are not verified: a wrong one leads to another block. */
+	while (low + 1 < high) {
+		uint64_t middle = low + (high - low) / 2;
+		uint64_t at = table_reader_block_offset(reader, middle);
+
+		if (at <= offset) {
+			low = middle;
+			start = at;
+		} else {
+			high = middle;
+			end = at;
+		}
+	}
+	share = (double)(offset - start) / (double)(end - start + 1);
+	return read_entry(reader, low, share, pin, out, err) == STATUS_OK
 	    ? STATUS_OK
 	    : table_reader_wrap(reader, err);
 }

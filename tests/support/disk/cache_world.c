@@ -103,7 +103,7 @@ apply_log(struct cache_world *world, struct world_member *member)
 	}
 }
 
-static bool
+static enum status
 write_alone(struct cache_world *world, struct slice batch)
 {
 	struct engine_request request = {
@@ -114,10 +114,10 @@ write_alone(struct cache_world *world, struct slice batch)
 	    engine_write(world->members[0].engine, &request, 1, &err), &err);
 	mem_free(request.batch);
 	buffer_deinit(&request.reply);
-	return request.status == STATUS_OK;
+	return request.status;
 }
 
-static bool
+static enum status
 append_to_log(struct cache_world *world, struct slice batch, bool adds)
 {
 	struct bundle_builder bundle = {0};
@@ -127,7 +127,10 @@ append_to_log(struct cache_world *world, struct slice batch, bool adds)
 		fit += !world->members[i].is_down &&
 		    cache_world_space(&world->members[i]) == SPACE_OK;
 	if (adds && fit <= world->member_count / 2)
-		return false;
+		return STATUS_NO_SPACE;
+	/* A writer has one batch in flight. */
+	if (world->members[0].applied_index < world->log_count)
+		return STATUS_BUSY;
 	CHECK(batch.size == 0 || bundle_builder_add(&bundle, batch));
 	world->log = mem_resize(
 	    world->log, (world->log_count + 1) * sizeof(*world->log));
@@ -136,24 +139,24 @@ append_to_log(struct cache_world *world, struct slice batch, bool adds)
 	    bundle_builder_finish(&bundle, world->clock.now_ms));
 	bundle_builder_deinit(&bundle);
 	apply_log(world, &world->members[0]);
-	return true;
+	return STATUS_OK;
 }
 
-/* The first batch registers the writer. Returns false for a refusal. */
-static bool
+/* The first batch registers the writer. */
+static enum status
 send_batch(struct cache_world *world, bool adds)
 {
 	const struct batch_origin origin = {.writer = {1},
 	    .number = world->batch_count,
 	    .answered = u64_excess(world->batch_count, 1)};
 	struct slice batch = batch_builder_finish(&world->batch, &origin, 0);
-	bool is_taken = world->member_count == 1
+	enum status status = world->member_count == 1
 	    ? write_alone(world, batch)
 	    : append_to_log(world, batch, adds);
 
 	batch_builder_reset(&world->batch);
-	world->batch_count += is_taken;
-	return is_taken;
+	world->batch_count += status == STATUS_OK;
+	return status;
 }
 
 static void
@@ -170,7 +173,7 @@ add_command(struct cache_world *world, struct command *command, uint64_t number)
 	command->key = SLICE_EMPTY;
 }
 
-static void
+static enum status
 send_writes(struct cache_world *world, unsigned database, uint64_t count)
 {
 	struct world_client *client = &world->clients[database];
@@ -180,17 +183,26 @@ send_writes(struct cache_world *world, unsigned database, uint64_t count)
 	    .flags = client->sets_deadlines ? COMMAND_EXPIRY_RELATIVE : 0,
 	    .expiry_ms = client->sets_deadlines ? 86400000 : 0,
 	    .value = slice_of(value, sizeof(value))};
+	enum status status;
 
 	for (size_t i = 0; i < sizeof(value) / sizeof(value[0]); i++)
 		value[i] = rng_next(&world->rng);
 	for (uint64_t i = 0; i < count; i++)
 		add_command(world, &put, client->next_key + i);
-	if (!send_batch(world, true)) {
-		client->refusals++;
-		return;
-	}
+	status = send_batch(world, true);
+	if (status != STATUS_OK)
+		return status;
 	client->next_key += count;
 	client->written_bytes += count * VALUE_BYTES;
+	return STATUS_OK;
+}
+
+static void
+note_wait(struct world_client *client)
+{
+	client->waited_ms += STEP_MS;
+	client->longest_wait_ms =
+	    u64_max(client->longest_wait_ms, client->waited_ms);
 }
 
 static void
@@ -199,20 +211,25 @@ step_client(struct cache_world *world, unsigned database)
 	const struct world_member *member = &world->members[0];
 	const struct usage_quota *quota = &member->usage.page->quotas[database];
 	struct world_client *client = &world->clients[database];
+	enum status status = STATUS_OK;
 
 	if (client->bytes_per_s == 0)
 		return;
 	if (quota->state != QUOTA_OPEN ||
 	    (member->exchange.log->holds_caches && quota->may_evict)) {
-		client->waited_ms += STEP_MS;
-		client->longest_wait_ms =
-		    u64_max(client->longest_wait_ms, client->waited_ms);
+		note_wait(client);
 		return;
 	}
-	client->waited_ms = 0;
 	client->due_bytes += client->bytes_per_s * STEP_MS / 1000;
 	if (client->due_bytes >= VALUE_BYTES)
-		send_writes(world, database, client->due_bytes / VALUE_BYTES);
+		status = send_writes(
+		    world, database, client->due_bytes / VALUE_BYTES);
+	/* A frontend retries a batch that the store is too busy for. */
+	if (status == STATUS_BUSY)
+		note_wait(client);
+	else
+		client->waited_ms = 0;
+	client->refusals += status != STATUS_OK && status != STATUS_BUSY;
 	client->due_bytes %= VALUE_BYTES;
 }
 
@@ -232,7 +249,7 @@ evict(struct cache_world *world, unsigned database)
 		return;
 	for (uint64_t i = 0; i < count; i++)
 		add_command(world, &delete, client->oldest_key + i);
-	if (!send_batch(world, false))
+	if (send_batch(world, false) != STATUS_OK)
 		return;
 	client->oldest_key += count;
 	client->evicted_bytes += count * VALUE_BYTES;
@@ -274,7 +291,7 @@ step_member(struct cache_world *world, unsigned index)
 void
 cache_world_tick(struct cache_world *world)
 {
-	CHECK(append_to_log(world, SLICE_EMPTY, false));
+	CHECK(append_to_log(world, SLICE_EMPTY, false) == STATUS_OK);
 }
 
 void
@@ -349,7 +366,7 @@ cache_world_open(unsigned member_count, const char *limits)
 	world->member_count = member_count;
 	for (unsigned i = 0; i < member_count; i++)
 		open_member(world, &world->members[i], limits);
-	CU_ASSERT_TRUE_FATAL(send_batch(world, false));
+	CU_ASSERT_EQUAL_FATAL(send_batch(world, false), STATUS_OK);
 	cache_world_run(world, 1000);
 	return world;
 }

@@ -16,6 +16,7 @@
 #include "common/store/store_identity.h"
 #include "common/store/store_layout.h"
 #include "storaged/compaction/compaction.h"
+#include "storaged/compaction/pick.h"
 #include "storaged/manifest/manifest.h"
 #include "tests/support/formats/old_table.h"
 
@@ -39,7 +40,9 @@ rewrite_table(struct rewrite_options *options, struct table_file *table,
 	struct error err;
 
 	options->level = table->level;
-	must(compaction_run(options, &table, 1, &older, NULL, &result, &err),
+	must(compaction_run(options,
+		 &(struct pick){.inputs = &table, .input_count = 1}, &older,
+		 NULL, &result, &err),
 	    &err);
 	for (size_t i = 0; i < result.count; i++) {
 		struct table_summary *summary = &result.tables[i]->summary;

@@ -2,7 +2,7 @@
 #include <errno.h>
 
 #include "storaged/compaction/pick.h"
-#include "storaged/compaction/shortage.h"
+#include "storaged/compaction/plan.h"
 #include "storaged/manifest/damage_list.h"
 #include "tests/support/formats/catalog_sample.h"
 #include "tests/support/suite.h"
@@ -144,7 +144,6 @@ what_is_stuck_makes_no_debt_and_no_work(void)
 	struct pick_options now = options;
 	struct catalog catalog = {0};
 	struct pick pick;
-	uint64_t wanted;
 
 	/* Down to the last level nothing can go past. */
 	for (unsigned i = 1; i < LEVEL_COUNT; i++)
@@ -169,8 +168,8 @@ what_is_stuck_makes_no_debt_and_no_work(void)
 		for (size_t t = 0; t < catalog.levels[i].count; t++)
 			catalog.levels[i].tables[t]->summary.tombstone_count =
 			    60;
-	pick = shortage_pick(&catalog, &now,
-	    &(struct shortage){.budget_bytes = 1 << 20}, &wanted);
+	pick = plan_compaction(
+	    &catalog, &now, &(struct pick_budget){.bytes = 1 << 20});
 	CU_ASSERT_TRUE(compaction_pick_can_run(&pick));
 	compaction_pick_deinit(&pick);
 	pick = compaction_pick(&catalog, &now);

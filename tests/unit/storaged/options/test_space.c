@@ -45,7 +45,7 @@ small_disk_has_small_files(void)
 	};
 	struct space_sizes sizes = wanted;
 
-	sizes.disk_bytes = 2048 * MIB;
+	sizes.disk_bytes = 5120 * MIB;
 	space_fit(&sizes);
 	CU_ASSERT_EQUAL(sizes.memtable_bytes, wanted.memtable_bytes);
 	CU_ASSERT_EQUAL(sizes.segment_bytes, wanted.segment_bytes);

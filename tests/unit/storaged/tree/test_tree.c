@@ -43,6 +43,7 @@ stage_init(struct stage *stage)
 	ASSERT_OK(tree_open(config, files.manifest_number, stage->executor,
 		      &stage->tree, err),
 	    err);
+	ASSERT_OK(tree_open_view(stage->tree, err), err);
 }
 
 static void
