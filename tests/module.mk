@@ -42,6 +42,11 @@ $(call test_program,model/test_cache_disk,storaged frontend/core,\
     tests/support/disk/cache_world.c tests/support/disk/small_disk.c \
     tests/support/engine/manual_clock.c tests/support/engine/store_folders.c)
 $(BUILD)/tests/model/test_cache_disk: LDFLAGS += -Wl,--wrap=executor_submit
+$(call test_program,model/test_engine_aging,storaged frontend/core,\
+    $(patsubst %,tests/simulation/aging_%.c,bounds workloads world) \
+    tests/support/disk/small_disk.c tests/support/engine/manual_clock.c \
+    tests/support/engine/store_folders.c)
+$(BUILD)/tests/model/test_engine_aging: LDFLAGS += -Wl,--wrap=executor_submit
 $(call test_program,model/test_engine_threads,storaged)
 REPLICA_SUPPORT := tests/support/engine/manual_clock.c tests/support/engine/replica_driver.c \
     tests/support/engine/store_folders.c
