@@ -95,6 +95,13 @@ session_stop_interrupts(const struct session *session)
 }
 
 bool
+session_stop_is_final(const struct session *session)
+{
+	return session->front->stop.has_begun &&
+	    session->front->passing == FRONT_KEEPS_SESSIONS;
+}
+
+bool
 session_ends(const struct session *session)
 {
 	enum front_stage stage = session->front->stage;

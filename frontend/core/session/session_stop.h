@@ -48,6 +48,9 @@ bool session_stop_spares(const struct session *session);
 /* Returns true if a request that takes many steps must fail now. */
 bool session_stop_interrupts(const struct session *session);
 
+/* Returns true if the worker stops without a successor, as with its node. */
+bool session_stop_is_final(const struct session *session);
+
 /* Call after a session has taken input, once the stop has begun. */
 void session_stop_on_input(struct session *session);
 

@@ -18,6 +18,7 @@
 #include "frontend/core/bridge_port.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/session_memory.h"
+#include "frontend/core/session/session_stop.h"
 #include "frontend/redis/http/reply_scanner.h"
 #include "frontend/redis/protocol/bridge_format.h"
 
@@ -62,7 +63,7 @@ struct bridge_link {
 	struct loop_watch *watch;
 	unsigned interest;
 	bool was_used; /* since the last check for idle links */
-	bool is_half_closed; /* like the connection of its client */
+	bool is_half_closed; /* its client has left, or the node stops */
 	TAILQ_ENTRY(bridge_link) list_link; /* in `idle` or in `paused` */
 	TAILQ_ENTRY(bridge_link) busy_link;
 	/* Of its exchange, which is NULL while the link is idle: */
@@ -428,7 +429,8 @@ pass_on_client_end(struct bridge_link *link)
 
 	if (link->is_half_closed ||
 	    link->sent_bytes < buffer_size(&exchange->request) ||
-	    (client != NULL && !stream_peer_has_ended(client)))
+	    (client != NULL && !session_stop_is_final(exchange->session) &&
+		!stream_peer_has_ended(client)))
 		return;
 	link->is_half_closed = true;
 	(void)shutdown(link->fd, SHUT_WR);

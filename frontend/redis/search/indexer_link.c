@@ -38,7 +38,8 @@
 
 /*
  * A client that has only closed its sending side, like `nc -N`, looks like one
- * that has left. So a query ends with its client only after this time.
+ * that has left. So a query ends with its client, or with a stopping node,
+ * only after this time.
  */
 #define HALF_CLOSE_MS 1000U
 
@@ -399,13 +400,14 @@ give_up(struct indexer_query *query, enum status status, const char *reason)
 
 /* FT.DROPINDEX DD is a write, and finishes without its client. */
 static bool
-has_client_left(const struct indexer_query *query)
+is_connection_ending(const struct indexer_query *query)
 {
-	const struct stream *stream = query->session->stream;
+	const struct session *session = query->session;
 
 	return query->requests.all[0].verb != SEARCH_DOCUMENTS &&
 	    waited_ms(query) >= HALF_CLOSE_MS &&
-	    (stream == NULL || stream_peer_has_ended(stream));
+	    (session->stream == NULL || session_stop_is_final(session) ||
+		stream_peer_has_ended(session->stream));
 }
 
 static void
@@ -421,10 +423,10 @@ on_timer(void *context)
 	else if (session_stop_interrupts(query->session))
 		give_up(
 		    query, STATUS_SHUTDOWN, "this worker is being restarted");
-	else if (has_client_left(query))
-		give_up(query, STATUS_IO,
+	else if (is_connection_ending(query))
+		give_up(query, STATUS_UNAVAILABLE,
 		    "the query was ended because its client has closed the "
-		    "connection");
+		    "connection, or the node stops");
 	else if (link->up_count == 0 && down_ms > GRACE_MS)
 		fail_query(query, STATUS_UNAVAILABLE,
 		    "the indexer is down; see the node's log");

@@ -159,7 +159,7 @@ match_window(struct hits *hits, uint32_t part, uint32_t size)
 	const float *scores = NULL;
 	bool is_done;
 
-	hits->snapshot->scratch_documents = 64 * live->word_count;
+	hits->snapshot->scored_end = 64 * live->word_count;
 	if (!is_too_large && hits->ranges.candidate_count == 0)
 		scores = scoring_score(&hits->scoring, &match, found);
 	is_done = !is_too_large && hits->ranges.candidate_count == 0;
@@ -170,7 +170,7 @@ match_window(struct hits *hits, uint32_t part, uint32_t size)
 		/* A few long documents must not slow the others down. */
 		hits->window_size += hits->window_size / 4 + 1;
 	}
-	hits->snapshot->scratch_documents = 0;
+	hits->snapshot->scored_end = 0;
 	doc_set_release(found);
 	doc_set_release(window);
 	return is_done;
@@ -220,13 +220,8 @@ finish_matching(struct hits *hits)
 static void
 count_next_part(struct hits *hits)
 {
-	struct snapshot *snapshot = hits->snapshot;
-
-	if (hits->parts_done < snapshot->part_count) {
-		snapshot->scratch_documents =
-		    64 * snapshot->parts[hits->parts_done].live->word_count;
+	if (hits->parts_done < hits->snapshot->part_count) {
 		scoring_count(&hits->scoring, hits->parts_done++);
-		snapshot->scratch_documents = 0;
 		return;
 	}
 	hits->base_score = scoring_base(&hits->scoring);

@@ -1,5 +1,6 @@
 #include "frontend/search/match/snapshot.h"
 
+#include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "frontend/search/source/field_values.h"
 #include "frontend/search/vector/vector_value.h"
@@ -46,28 +47,29 @@ struct scratch_array {
 	size_t size;
 };
 
-#define SCRATCH_ARRAY_COUNT 6U
-#define ZEROED_ARRAY_COUNT 2U
+#define SCRATCH_ARRAY_COUNT 4U
 
-/* Lists the used parts of the scratch, and returns their total size. */
+/*
+ * Lists the used parts of the scratch but `counts` and `listed`, which are
+ * sparse. Returns their total size.
+ */
 static size_t
 list_arrays(const struct snapshot *snapshot,
     struct scratch_array out[SCRATCH_ARRAY_COUNT])
 {
 	struct match_scratch *scratch = snapshot->scratch;
-	size_t count = snapshot->scratch_documents;
-	size_t bytes = 0;
+	size_t counted = snapshot->counted_count;
+	size_t scored = snapshot->scored_end;
 
-	out[0] = (struct scratch_array){scratch->counts, count * sizeof(float)};
-	out[1] = (struct scratch_array){scratch->listed, count / 8};
-	out[2] = (struct scratch_array){scratch->typed_counts, out[0].size};
-	out[3] = (struct scratch_array){scratch->scores, out[0].size};
-	out[4] =
-	    (struct scratch_array){scratch->lengths, count * sizeof(uint16_t)};
-	out[5] = (struct scratch_array){scratch->docs, out[4].size};
-	for (size_t i = 0; i < SCRATCH_ARRAY_COUNT; i++)
-		bytes += out[i].size;
-	return bytes;
+	out[0] = (struct scratch_array){
+	    scratch->docs, u64_max(counted, scored) * sizeof(uint16_t)};
+	out[1] = (struct scratch_array){
+	    scratch->typed_counts, counted * sizeof(float)};
+	out[2] =
+	    (struct scratch_array){scratch->scores, scored * sizeof(float)};
+	out[3] =
+	    (struct scratch_array){scratch->lengths, scored * sizeof(uint16_t)};
+	return out[0].size + out[1].size + out[2].size + out[3].size;
 }
 
 size_t
@@ -75,32 +77,49 @@ snapshot_saved_bytes(const struct snapshot *snapshot)
 {
 	struct scratch_array arrays[SCRATCH_ARRAY_COUNT];
 
-	return list_arrays(snapshot, arrays);
+	return snapshot->counted_count * sizeof(float) +
+	    list_arrays(snapshot, arrays);
 }
 
 void *
 snapshot_save(struct snapshot *snapshot)
 {
+	struct match_scratch *scratch = snapshot->scratch;
 	struct scratch_array arrays[SCRATCH_ARRAY_COUNT];
-	size_t bytes = list_arrays(snapshot, arrays);
-	uint8_t *saved = bytes > 0 ? mem_resize(NULL, bytes) : NULL;
+	float *counts = mem_resize(NULL, snapshot_saved_bytes(snapshot) + 1);
+	uint8_t *next = (uint8_t *)(counts + snapshot->counted_count);
 
-	for (size_t i = 0, at = 0; at < bytes; at += arrays[i++].size) {
-		memcpy(saved + at, arrays[i].data, arrays[i].size);
-		if (i < ZEROED_ARRAY_COUNT)
-			memset(arrays[i].data, 0, arrays[i].size);
+	for (uint32_t i = 0; i < snapshot->counted_count; i++) {
+		uint16_t doc = scratch->docs[i];
+
+		counts[i] = scratch->counts[doc];
+		scratch->counts[doc] = 0;
+		scratch->listed[doc / 64] = 0;
 	}
-	return saved;
+	(void)list_arrays(snapshot, arrays);
+	for (size_t i = 0; i < SCRATCH_ARRAY_COUNT; next += arrays[i++].size)
+		memcpy(next, arrays[i].data, arrays[i].size);
+	return counts;
 }
 
 void
 snapshot_restore(struct snapshot *snapshot, void *saved)
 {
+	struct match_scratch *scratch = snapshot->scratch;
 	struct scratch_array arrays[SCRATCH_ARRAY_COUNT];
-	size_t bytes = list_arrays(snapshot, arrays);
+	const float *counts = saved;
+	const uint8_t *next =
+	    (const uint8_t *)(counts + snapshot->counted_count);
 
-	for (size_t i = 0, at = 0; at < bytes; at += arrays[i++].size)
-		memcpy(arrays[i].data, (uint8_t *)saved + at, arrays[i].size);
+	(void)list_arrays(snapshot, arrays);
+	for (size_t i = 0; i < SCRATCH_ARRAY_COUNT; next += arrays[i++].size)
+		memcpy(arrays[i].data, next, arrays[i].size);
+	for (uint32_t i = 0; i < snapshot->counted_count; i++) {
+		uint16_t doc = scratch->docs[i];
+
+		scratch->counts[doc] = counts[i];
+		scratch->listed[doc / 64] |= UINT64_C(1) << (doc % 64);
+	}
 	mem_free(saved);
 	/* Another query may have read the store. */
 	snapshot->is_open = false;

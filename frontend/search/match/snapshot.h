@@ -46,7 +46,9 @@ struct snapshot {
 	uint64_t document_count;
 	uint64_t word_count;
 	bool needs_lengths; /* scores depend on the counts of words */
-	uint32_t scratch_documents; /* how many this step has in the scratch */
+	/* What this step has in the scratch, for a pause: */
+	uint32_t counted_count; /* the documents of `docs` that have a count */
+	uint32_t scored_end; /* scores and lengths are those of earlier ones */
 	/* Private: */
 	struct column keys;
 	struct column sequences;

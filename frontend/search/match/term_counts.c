@@ -10,6 +10,7 @@
 struct counting {
 	struct term_lists lists;
 	const struct doc_set *live;
+	struct snapshot *snapshot;
 	struct match_scratch *scratch;
 	uint32_t doc_count;
 	bool is_at_stem;
@@ -52,7 +53,7 @@ count_list(struct term_lists *lists, const struct index_field *field,
 		scratch->listed[doc / 64] |= bit;
 		scratch->counts[doc] += weights[bit != 0];
 	}
-	counting->doc_count = count;
+	counting->doc_count = counting->snapshot->counted_count = count;
 }
 
 static struct term_counts *
@@ -98,6 +99,7 @@ count_term(struct counting *counting, const struct query_node *node,
 	counting->typed_count = counting->doc_count;
 	counting->is_at_stem = true;
 	term_lists_visit_stem(&counting->lists, node, term);
+	counting->snapshot->counted_count = 0;
 	/*
 	 * A file that vanishes ends count_list() in the middle of a list. One
 	 * that is written during a pause may repeat lists.
@@ -120,6 +122,7 @@ term_counts_create(const struct query *query, struct snapshot *snapshot,
 		.segment = snapshot->parts[part].segment,
 		.visit = count_list},
 	    .live = snapshot->parts[part].live,
+	    .snapshot = snapshot,
 	    .scratch = scratch};
 	struct term_counts *counts;
 
