@@ -142,6 +142,9 @@ $(call test_program,support/lua/lua_chunks,frontend/workers/script/lua,)
 # Nor this: it gives a stopped node compressed tables, or old ones.
 $(call test_program,support/formats/rewrite_tables,storaged,)
 
+# Nor this: it gives a stopped node very many tables.
+$(call test_program,support/formats/add_tiny_tables,storaged,)
+
 # Nor this: it writes an opaque value to a running node.
 $(call test_program,support/formats/put_opaque,common/command tests/support/ipc,)
 

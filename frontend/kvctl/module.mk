@@ -48,6 +48,7 @@ $(call library,frontend/kvctl,\
     loader/import_documents.c loader/import_indexes.c loader/import_run.c loader/import_targets.c \
     connect/crash_report.c node/backup_claim.c node/doctor.c node/limit_verbs.c node/refused_files.c \
     node/facts_source.c connect/ignored_endpoint.c connect/remote_facts.c \
+    node/collection_sweep.c \
     node/index_verbs.c node/node_verbs.c node/worker_restart.c node/table_verbs.c node/user_verbs.c \
     restore/backup_tar.c restore/history.c restore/list_verbs.c \
     restore/log_verb.c restore/offer_text.c restore/place_bucket.c \
@@ -76,7 +77,7 @@ $(call library,frontend/kvctl,\
     trace/follow.c trace/top_counts.c trace/top_model.c trace/top_report.c \
     trace/top_verb.c trace/trace_line.c trace/trace_verb.c,common/base common/revision common/log\
     common/shard common/move common/codec common/os common/loop common/ipc config\
-    frontend/access frontend/client frontend/protocol frontend/redis/protocol frontend/status frontend/search/request frontend/kvctl/migration frontend/kvctl/s3 storaged/inspect storaged/backup storaged/archive replicator/bootstrap,-ljansson -lnng -l:liblua5.1.a -lm)
+    frontend/core frontend/access frontend/client frontend/protocol frontend/redis/protocol frontend/status frontend/search/request frontend/kvctl/migration frontend/kvctl/s3 storaged/inspect storaged/backup storaged/archive replicator/bootstrap,-ljansson -lnng -l:liblua5.1.a -lm)
 $(call program,kvctl,frontend/kvctl,main.c,frontend/kvctl)
 $(call unit_tests,frontend/kvctl,\
     bucket/test_provenance \

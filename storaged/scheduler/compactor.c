@@ -286,14 +286,24 @@ start_merge(struct compactor *compactor, const struct pick *pick)
 	    choose_lane(compactor, compactor->expected_bytes));
 }
 
-/* The reserve is released a moment after a merge has asked for it. */
 static void
 end_request_if_done(struct compactor *compactor)
 {
-	if (!compactor->is_survey_requested && !compactor->awaits_space &&
-	    (compactor->lacking_bytes == 0 ||
-		current_ms(compactor) >=
-		    compactor->lacking_since_ms + DISK_SPACE_READERS_HOLD_MS))
+	const struct garbage_survey *survey = &compactor->survey;
+	/* The reserve is released a moment after a merge has asked for it. */
+	bool may_get_room = compactor->awaits_space ||
+	    (compactor->lacking_bytes > 0 &&
+		current_ms(compactor) <
+		    compactor->lacking_since_ms + DISK_SPACE_READERS_HOLD_MS);
+
+	if (!compactor->options.is_thorough || compactor->is_survey_requested ||
+	    may_get_room)
+		return;
+	/* Merged tables have no estimate. New writes would prolong this for ever. */
+	if (survey->is_outdated && survey->flushed_bytes == 0 &&
+	    survey->task.status == STATUS_OK)
+		compactor->is_survey_requested = true;
+	else
 		compactor->options.is_thorough = false;
 }
 
@@ -402,8 +412,10 @@ compactor_start(struct compactor *compactor, bool is_quiet, struct error *err)
 	struct pick pick;
 
 	update_options(compactor, is_quiet);
-	if (disk_space_pauses_compaction(compactor->merging.space))
+	if (disk_space_pauses_compaction(compactor->merging.space)) {
+		compactor->awaits_space = false;
 		return STATUS_OK;
+	}
 	if (can_start_merging(compactor))
 		start_survey_if_due(compactor);
 	if (can_start_merging(compactor) &&
@@ -455,7 +467,9 @@ compactor_needed_headroom(const struct compactor *compactor)
 	uint64_t garbage;
 	uint64_t merge;
 
-	if (!compactor->awaits_space && can_start_merging(compactor))
+	/* Until the next survey, any flush may have left garbage. */
+	if (!compactor->awaits_space && can_start_merging(compactor) &&
+	    compactor->survey.flushed_bytes == 0)
 		return 0;
 	/* Writers get a byte for every three that the merge has written. */
 	merge =

@@ -68,8 +68,7 @@ struct disk_space {
 	uint64_t capacity_bytes;
 	uint64_t peak_bytes[2];
 	uint64_t period_end_ms;
-	uint64_t
-	    replaced_bytes; /* of tables, since the disk was last settled */
+	uint64_t replaced_bytes[2]; /* of tables, in the same two periods */
 	uint64_t lent_bytes; /* see disk_space_lent_bytes() */
 	uint64_t next_check_ms;
 	uint64_t next_take_ms; /* of the reserve, after a failure; or never */
@@ -307,7 +306,7 @@ judge(
 	enum space_state state = space_judge(&space->limits, space->state,
 	    left_bytes(space), demand->owed_bytes);
 
-	if (state == SPACE_SOFT)
+	if (state == SPACE_SOFT && space->state == SPACE_OK)
 		state = space_judge(&space->limits, space->state,
 		    left_bytes(space) + space->lent_bytes, demand->owed_bytes);
 
@@ -354,13 +353,13 @@ measure_capacity(
 	space->capacity_bytes = left_bytes(space) + demand->table_bytes;
 	if (space->is_settled) {
 		space->peak_bytes[0] = space->peak_bytes[1] = 0;
-		space->replaced_bytes = 0;
+		space->replaced_bytes[0] = space->replaced_bytes[1] = 0;
 	}
 	space->peak_bytes[0] =
 	    u64_max(space->peak_bytes[0], space->capacity_bytes);
 	/* Other files may have grown too, and those do not give it back. */
 	space->lent_bytes = u64_min(disk_space_borrowed_bytes(space),
-	    space->replaced_bytes +
+	    space->replaced_bytes[0] + space->replaced_bytes[1] +
 		(demand->compacts ? space->output_bytes : 0));
 }
 
@@ -601,6 +600,8 @@ disk_space_note_start(struct disk_space *space, bool is_merge, uint64_t now_ms)
 	if (is_merge && now_ms >= space->period_end_ms) {
 		space->peak_bytes[1] = space->peak_bytes[0];
 		space->peak_bytes[0] = space->capacity_bytes;
+		space->replaced_bytes[1] = space->replaced_bytes[0];
+		space->replaced_bytes[0] = 0;
 		space->period_end_ms = now_ms + DISK_SPACE_READERS_HOLD_MS;
 	}
 }
@@ -614,7 +615,7 @@ disk_space_note_failure(struct disk_space *space)
 void
 disk_space_note_replacement(struct disk_space *space, uint64_t bytes)
 {
-	space->replaced_bytes += bytes;
+	space->replaced_bytes[0] += bytes;
 	space->has_compacted = true;
 	space->is_settled = false;
 	space->failure_count = 0;

@@ -22,7 +22,7 @@
 /* The pause between surveys grows with their cost. */
 #define PAUSE_MS 60000
 #define PAUSE_MS_PER_TABLE 100
-#define URGENT_PAUSE_MS 500
+#define URGENT_PAUSE_MS 200
 #define URGENT_PAUSE_MS_PER_TABLE 2
 
 /* A survey is urgent once flushes have written this share of the headroom. */

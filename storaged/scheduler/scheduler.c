@@ -367,7 +367,10 @@ scheduler_step(struct scheduler *scheduler, uint64_t now_ms, struct error *err)
 	if (step_jobs(scheduler, err) != STATUS_OK)
 		return err->code;
 	disk_space_throttle_below(scheduler->space,
-	    compactor_needed_headroom(&scheduler->compactor), now_ms);
+	    scheduler->keeps_tables
+		? 0
+		: compactor_needed_headroom(&scheduler->compactor),
+	    now_ms);
 	if (scheduler->scrub != NULL)
 		scrub_step(
 		    scheduler->scrub, tree_catalog(scheduler->tree), now_ms);

@@ -17,6 +17,7 @@
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/connect/sink.h"
+#include "frontend/kvctl/node/collection_sweep.h"
 #include "frontend/kvctl/shard/local_shard.h"
 #include "storaged/backup/backup_check.h"
 
@@ -171,6 +172,8 @@ kvctl_flush(const struct kvctl *kvctl)
 enum exit_code
 kvctl_compact(const struct kvctl *kvctl)
 {
+	struct error sweep_error;
+	enum status swept = collection_sweep(kvctl, &sweep_error);
 	enum exit_code code = ask(kvctl, IPC_COMPACT);
 	const json_t *scrub;
 	struct error err;
@@ -188,6 +191,11 @@ kvctl_compact(const struct kvctl *kvctl)
 		    "%lld damaged tables cannot be compacted: %s",
 		    field_number(scrub, "damaged_tables"),
 		    field_text(scrub, "damage"));
+	else if (swept != STATUS_OK)
+		code = kvctl_say(kvctl_exit_code(swept),
+		    "the tables were compacted, but deleted collections may "
+		    "still take space: %s",
+		    sweep_error.text);
 	json_decref(store);
 	return code;
 }

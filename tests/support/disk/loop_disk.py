@@ -16,7 +16,8 @@ WITHOUT_LOG_FLUSH = 2
 class LoopDisk:
     """The node must have mounts. This one ends with their namespace."""
 
-    def __init__(self, node: Node, size_bytes: int) -> None:
+    def __init__(self, node: Node, size_bytes: int,
+                 inode_count: int = 256) -> None:
         if os.getuid() != 0 or not os.path.exists("/dev/loop-control"):
             raise unittest.SkipTest("this needs root and loop devices")
         assert node.holder is not None
@@ -24,7 +25,8 @@ class LoopDisk:
         self.image = os.path.join(node.folder, "disk.img")
         with open(self.image, "wb") as image:
             image.truncate(size_bytes)
-        self.run("mkfs.ext4", "-qF", "-m0", "-b4096", "-N256", self.image)
+        self.run("mkfs.ext4", "-qF", "-m0", "-b4096", "-N%d" % inode_count,
+                 self.image)
         self.run("mount", "-o", "loop", self.image, node.data)
 
     def run(self, program: str, *words: str) -> None:

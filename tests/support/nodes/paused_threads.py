@@ -19,12 +19,12 @@ def ptrace(request, thread):
 
 
 @contextlib.contextmanager
-def paused_threads(test, pid, name):
+def paused_threads(test, pid, *names):
     """Skips the test if the system forbids tracing."""
     threads = [int(task.name)
                for task in pathlib.Path("/proc/%d/task" % pid).iterdir()
-               if (task / "comm").read_text().strip() == name]
-    assert threads, "the process has no thread named " + name
+               if (task / "comm").read_text().strip() in names]
+    assert threads, "the process has no thread named " + " or ".join(names)
     with contextlib.ExitStack() as stack:
         for thread in threads:
             try:
