@@ -3,7 +3,7 @@
 #include "common/base/arithmetic.h"
 
 #define INPUTS_MIN 4
-/* So many are merged whatever their sizes, which bounds the number of tables. */
+/* So many are merged whatever their sizes, which bounds their number. */
 #define INPUTS_FORCED 16
 /* A merge maps all its inputs at once. */
 #define INPUTS_MAX 256

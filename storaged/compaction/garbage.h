@@ -42,7 +42,7 @@ uint64_t garbage_counted_bytes(
 struct pick garbage_pick_purge(const struct catalog *catalog,
     const struct pick_options *options, struct pick_budget *budget);
 
-/* Returns the merge for the table with the most tombstones, whatever it needs. */
+/* Returns the merge of the table with the most tombstones. It may not fit. */
 struct pick garbage_pick_tombstones(
     const struct catalog *catalog, const struct pick_options *options);
 

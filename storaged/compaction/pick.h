@@ -7,8 +7,8 @@
  * writes, or has many. Leveled below: a level is due when it is over its size,
  * each level ten times the one above. When none is, a table of
  * which much has expired or been deleted is rewritten, so that space comes
- * back also when nobody writes (reclaim.h). Last come tables of an older format
- * than the store writes.
+ * back also when nobody writes (reclaim.h). Last come tables of an older
+ * format than the store writes. plan.h adds the other kinds of compaction.
  *
  * A table that cannot be read is in no rewrite: it sinks below what has to
  * pass it, and only what can neither go past it nor push it deeper waits.
@@ -59,7 +59,7 @@ struct pick {
 	/* A purge (garbage.h) replaces only its first input. */
 	bool is_purge;
 	size_t shadow_count; /* the other inputs of a purge */
-	/* Each key begins a new output. The array is owned, the bytes are not. */
+	/* Each key begins a new output. Only the array is owned. */
 	struct slice *cuts;
 	size_t cut_count;
 };

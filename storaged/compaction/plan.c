@@ -5,7 +5,7 @@
 #include "storaged/compaction/garbage.h"
 #include "storaged/compaction/shortage.h"
 
-/* The manual's 1.3 times the compacted size is 23 %. Estimates need the rest. */
+/* The manual's factor of 1.3 is 23 %. The rest is a margin for estimates. */
 #define QUIET_GARBAGE_PERCENT 14
 
 /* Fewer tombstones than this share of the tables are not worth a merge. */
@@ -20,7 +20,7 @@ plan_garbage_limit(
     const struct catalog *catalog, const struct pick_options *options)
 {
 	uint64_t bytes = catalog_bytes(catalog);
-	/* Under a load, the merges that are due anyway remove it more cheaply. */
+	/* Under a load, the ordinary merges remove it more cheaply. */
 	uint64_t limit = options->quiet ? bytes * QUIET_GARBAGE_PERCENT / 100
 					: bytes / 2 + options->level1_bytes_max;
 

@@ -5,10 +5,10 @@
  * that overlaps too much of the next level is first split at the boundaries of
  * that level's tables, so that each piece can be merged alone.
  *
- * Level 0 cannot be split. Its oldest tables are merged first, if enough of them
- * fit beside level 1. Otherwise level 1 has to be *drained* into level 2, which
- * rewrites much for each small part of level 0. Under a load it is cheaper to
- * leave the data in level 0, and to merge tables within that level.
+ * Level 0 cannot be split. Its oldest tables are merged first, if enough of
+ * them fit beside level 1. Otherwise level 1 has to be *drained* into level 2,
+ * which rewrites much for each small part of level 0. Under a load it is
+ * cheaper to leave the data in level 0, and to merge tables within that level.
  *
  * Threads  Pure; the engine's thread.
  */

@@ -22,7 +22,7 @@
 /* With less headroom than this many tables, merges cannot run in steps. */
 #define STEP_TABLES 4
 
-/* Writers are throttled when the headroom is below this share of the garbage. */
+/* Writers are throttled at a headroom of this share of the garbage. */
 #define HEADROOM_DIVISOR 6
 
 /* A tight disk gathers only tables below this share of the budget. */
@@ -299,7 +299,7 @@ end_request_if_done(struct compactor *compactor)
 	if (!compactor->options.is_thorough || compactor->is_survey_requested ||
 	    may_get_room)
 		return;
-	/* Merged tables have no estimate. New writes would prolong this for ever. */
+	/* Merged tables have no estimate. New writes must not prolong this. */
 	if (survey->is_outdated && survey->flushed_bytes == 0 &&
 	    survey->task.status == STATUS_OK)
 		compactor->is_survey_requested = true;

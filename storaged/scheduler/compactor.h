@@ -57,8 +57,8 @@ bool compactor_has_work(const struct compactor *compactor);
 void compactor_request(struct compactor *compactor, uint64_t sequence);
 
 /*
- * Returns the lasting headroom that compaction needs to free space efficiently, or 0 if
- * it has nothing to do.
+ * Returns the lasting headroom that compaction needs to free space
+ * efficiently, or 0 if it has nothing to do.
  */
 uint64_t compactor_needed_headroom(const struct compactor *compactor);
 

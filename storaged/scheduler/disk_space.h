@@ -65,7 +65,7 @@ enum status
 disk_space_admit(struct disk_space *space, const struct batch *batch,
     uint64_t owed_bytes, uint64_t now_ms, struct error *err) MUST_CHECK;
 
-/* Slows writers down below this lasting headroom (write_throttle.h). 0: never. */
+/* Slows writers below this lasting headroom (write_throttle.h). 0: never. */
 void disk_space_throttle_below(
     struct disk_space *space, uint64_t headroom_bytes, uint64_t now_ms);
 

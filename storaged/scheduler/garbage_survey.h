@@ -46,13 +46,13 @@ void garbage_survey_init(struct garbage_survey *survey,
 /* Call after the executor is closed. */
 void garbage_survey_deinit(struct garbage_survey *survey);
 
-/* Call when tables were added. `flushed_bytes` is 0 unless a flush made them. */
+/* Call when tables were added. `flushed_bytes` is 0 after a compaction. */
 void garbage_survey_note_change(
     struct garbage_survey *survey, uint64_t flushed_bytes);
 
 /*
- * Returns true if the estimates are outdated or missing, and the last survey is long enough
- * ago. That time is shorter the sooner the writes will use up `headroom_bytes`.
+ * Returns true if the estimates are outdated or missing, and the last survey is
+ * long enough ago. That is sooner if the writes are using up `headroom_bytes`.
  */
 bool garbage_survey_is_due(const struct garbage_survey *survey,
     const struct catalog *catalog, uint64_t detail_bytes,

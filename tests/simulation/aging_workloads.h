@@ -11,7 +11,7 @@ enum workload_kind {
 	WORKLOAD_UNIFORM,
 	WORKLOAD_SKEWED,
 	WORKLOAD_EXPIRING, /* overwrites, with TTLs from seconds to months */
-	WORKLOAD_SHRINKING, /* huge values are replaced by tiny ones, and back */
+	WORKLOAD_SHRINKING, /* huge and tiny values replace each other */
 	WORKLOAD_RISING, /* a log; a range deletion removes the oldest part */
 	WORKLOAD_FALLING,
 	WORKLOAD_EXPIRING_LOG,

@@ -3,8 +3,8 @@
  *
  *	add_tiny_tables DATA_DIRECTORY COUNT
  *
- * Release 0.7.0 left such tables in level 1 after weeks of rising keys. The keys
- * are event:00000000 and so on, and each is its own value.
+ * Release 0.7.0 left such tables in level 1 after weeks of rising keys. The
+ * keys are event:00000000 and so on, and each is its own value.
  */
 #include <stdio.h>
 #include <stdlib.h>
