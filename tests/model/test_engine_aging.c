@@ -3,8 +3,8 @@
  * their live data accounts for (tests/simulation/aging_bounds.h).
  *
  * A life has a disk, settings and a few workloads. It consists of periods, in
- * each of which some of the workloads write at one pace. TEST_LIVES is the
- * number of lives. Life n has the seed TEST_SEED + n, so it can run alone.
+ * each of which some of the workloads write at one pace. Life n has the seed
+ * TEST_SEED + n. TEST_LIVES is the number of long lives.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,8 +16,6 @@
 #include "tests/simulation/aging_workloads.h"
 #include "tests/support/suite.h"
 
-#define LIVES 10
-#define PERIODS 10
 #define WORKLOADS_MAX 4
 #define BATCH_BYTES (32 * KIB)
 
@@ -29,7 +27,14 @@ enum pace {
 	PACE_COUNT
 };
 
+struct life_size {
+	unsigned period_count;
+	uint64_t writes_max; /* in a period at a slow pace */
+	uint64_t capacity_bytes_max;
+};
+
 struct life {
+	const struct life_size *size;
 	struct aging_world world;
 	struct aging_limits limits;
 	struct workload workloads[WORKLOADS_MAX];
@@ -63,20 +68,23 @@ draw_settings(struct rng *rng)
 
 /* Consecutive seeds take turns with the first workload, so that all occur. */
 static void
-begin_life(struct life *life, uint64_t seed)
+begin_life(struct life *life, const struct life_size *size, uint64_t seed)
 {
 	struct rng rng = rng_seeded(seed);
 	struct aging_settings settings = draw_settings(&rng);
 	uint64_t kind = 5 * (seed % WORKLOAD_KIND_COUNT);
 	uint64_t stride = 1 + rng_below(&rng, WORKLOAD_KIND_COUNT - 1);
-	uint64_t capacity = u64_min(settings.disk_bytes, 50 * MIB) * 6 / 10;
+	uint64_t capacity =
+	    u64_min(settings.disk_bytes * 6 / 10, size->capacity_bytes_max);
 
 	if (rng_below(&rng, 2) == 0)
-		capacity >>= 1 + rng_below(&rng, 6);
-	*life = (struct life){.limits = {.base = aging_measure_process(),
-				  .capacity_bytes = capacity,
-				  .model_bytes = capacity / 8},
-	    .workload_count = 1 + (unsigned)rng_below(&rng, WORKLOADS_MAX)};
+		capacity >>= 1 + rng_below(&rng, 4);
+	*life = (struct life){.size = size,
+	    .limits = {.base = aging_measure_process(),
+		.capacity_bytes = capacity,
+		.model_bytes = capacity / 8},
+	    .workload_count = 1 +
+		(unsigned)rng_below(&rng, 1 + rng_below(&rng, WORKLOADS_MAX))};
 	aging_world_open(&life->world, &settings, rng_next(&rng));
 	printf("seed %" PRIu64 ": %" PRIu64 " KiB on %" PRIu64 " MiB:", seed,
 	    capacity / KIB, settings.disk_bytes / MIB);
@@ -119,8 +127,9 @@ static void
 write_at_pace(struct life *life, enum pace pace)
 {
 	uint64_t capacity = life->limits.capacity_bytes;
-	uint64_t count = draw_between(life, 100, 400);
-	uint64_t bytes = KIB << draw_between(life, 0, 5);
+	uint64_t count = draw_between(
+	    life, life->size->writes_max / 2, life->size->writes_max);
+	uint64_t bytes = 64u << draw_between(life, 0, 9);
 	uint64_t pause_ms = 2 * MINUTE_MS << draw_between(life, 0, 8);
 
 	if (pace == PACE_FLOOD)
@@ -151,7 +160,7 @@ live_period(struct life *life, enum pace pace)
 
 	life->first_active = (unsigned)draw_between(life, 0, WORKLOADS_MAX);
 	life->active_count =
-	    draw_between(life, 0, 2) == 0 ? life->workload_count : 1;
+	    draw_between(life, 0, 3) == 0 ? life->workload_count : 1;
 	write_at_pace(life, pace);
 	check_life(life, false);
 	if (draw_between(life, 0, 9) == 0)
@@ -163,9 +172,8 @@ live_period(struct life *life, enum pace pace)
 		aging_check_start(world);
 	}
 	if (draw_between(life, 0, 2) > 0) {
-		/* Ticks come at least every few seconds, as in a real node. */
-		for (int i = 0; i < 60; i++)
-			aging_world_run(world, MINUTE_MS / 6);
+		for (int i = 0; i < 10; i++)
+			aging_world_run(world, MINUTE_MS);
 		check_life(life, true);
 	}
 	for (unsigned i = 0; i < life->workload_count; i++)
@@ -174,18 +182,23 @@ live_period(struct life *life, enum pace pace)
 
 /* Returns its length in days. */
 static uint64_t
-live(uint64_t seed)
+live(const struct life_size *size, uint64_t seed)
 {
 	static struct life life;
 	struct aging_world *world = &life.world;
 	uint64_t written_bytes = aging_world_written_bytes();
+	uint64_t order = 0;
 	uint64_t days;
 
-	begin_life(&life, seed);
+	begin_life(&life, size, seed);
 	life.active_count = life.workload_count;
-	flood(&life, draw_between(&life, 1, 3) * life.limits.capacity_bytes);
-	for (int i = 0; i < PERIODS; i++)
-		live_period(&life, draw_between(&life, 0, PACE_COUNT - 1));
+	flood(&life, draw_between(&life, 0, 3) * life.limits.capacity_bytes);
+	/* Each round has every pace, in a drawn order. */
+	for (unsigned i = 0; i < size->period_count; i++) {
+		if (i % PACE_COUNT == 0)
+			order = draw_between(&life, 0, PACE_COUNT - 1);
+		live_period(&life, (i % PACE_COUNT) ^ order);
+	}
 	days = world->clock.since_boot_ms / DAY_MS;
 	printf("    %" PRIu64 " days, at most %" PRIu64 " KiB live; %" PRIu64
 	       " MiB sent, %" PRIu64 " MiB written; %" PRIu64
@@ -200,22 +213,38 @@ live(uint64_t seed)
 }
 
 static void
-what_a_store_keeps_follows_its_data_and_not_its_age(void)
+live_lives(const struct life_size *size, uint64_t count)
 {
-	const char *text = getenv("TEST_LIVES");
-	uint64_t count = text == NULL ? LIVES : strtoull(text, NULL, 10);
 	uint64_t days = 0;
 
 	for (uint64_t i = 0; i < count; i++)
-		days += live(suite_seed() + i);
+		days += live(size, suite_seed() + i);
 	suite_count(days / 365, "simulated years");
+}
+
+static void
+small_stores_stay_within_their_bounds(void)
+{
+	static const struct life_size size = {PACE_COUNT, 140, MIB};
+
+	live_lives(&size, WORKLOAD_KIND_COUNT);
+}
+
+static void
+long_lives_on_full_disks_stay_within_their_bounds(void)
+{
+	static const struct life_size size = {3 * PACE_COUNT, 400, 30 * MIB};
+	const char *count = getenv("TEST_LIVES");
+
+	live_lives(&size, count == NULL ? 1 : strtoull(count, NULL, 10));
 }
 
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
-	    SUITE_CASE(what_a_store_keeps_follows_its_data_and_not_its_age),
+	    SUITE_CASE(small_stores_stay_within_their_bounds),
+	    SUITE_CASE(long_lives_on_full_disks_stay_within_their_bounds),
 	};
 
 	log_set_level(LOG_ERROR);

@@ -20,6 +20,9 @@
 /* From this length of level 0 on, the engine delays writes by the most. */
 #define LEVEL0_TABLES_MAX 48
 
+/* Each level may have a few tables of each size on their way to a large one. */
+#define UNPAID_TABLES_MAX 20
+
 /* The engine may have a backlog of 8 memtables, and writes to a ninth. */
 #define UNFLUSHED_BYTES_MAX (9 * AGING_MEMTABLE_BYTES)
 
@@ -166,17 +169,20 @@ check_tables(const struct aging_world *world,
 	uint64_t price = u64_min(
 	    table_bytes / 2, u64_max(table_bytes / 32, total_bytes / 256));
 	uint64_t paid = 0;
+	uint64_t deep_count = 0;
 	uint64_t run_count = 0;
 
 	for (size_t i = 0; i < view->table_count; i++) {
 		const struct view_table *table = &view->tables[i];
 
-		paid += u64_min(table->size_bytes, price);
+		paid +=
+		    table->level > 0 ? u64_min(table->size_bytes, price) : 0;
+		deep_count += table->level > 0;
 		run_count += i == 0 || table->level == 0 ||
 		    table->level != view->tables[i - 1].level;
 	}
-	check_bound(world, "tables", view->table_count,
-	    LEVEL0_TABLES_MAX + 3 * paid / price / 2);
+	check_bound(world, "tables below level 0", deep_count,
+	    UNPAID_TABLES_MAX + 5 * paid / price / 4);
 	check_bound(
 	    world, "tables that a read searches", run_count, LEVEL0_TABLES_MAX);
 }
@@ -221,10 +227,13 @@ uint64_t
 aging_check_bounds(struct aging_world *world, const struct aging_limits *limits,
     bool is_rested)
 {
-	struct view_reader *reader = aging_world_open_reader(world);
-	struct live_data live = measure_live_data(world, reader);
+	struct view_reader *reader;
 	struct engine_status status;
+	struct live_data live;
 
+	aging_world_run(world, AGING_READERS_HOLD_MS);
+	reader = aging_world_open_reader(world);
+	live = measure_live_data(world, reader);
 	engine_status(world->engine, &status);
 	check_tables(world, view_reader_describe(reader), status.table_bytes);
 	view_reader_close(reader);

@@ -65,6 +65,8 @@ workload_init(struct workload *workload, struct aging_world *world,
 	    .value_bytes = 100u << rng_below(&world->rng, 6)};
 	if (kind == WORKLOAD_EXPIRING || kind == WORKLOAD_EXPIRING_LOG)
 		workload->ttl_ms = MINUTE_MS << rng_below(&world->rng, 18);
+	if (kind >= WORKLOAD_RISING && kind <= WORKLOAD_QUEUE)
+		workload->value_bytes /= 4;
 	if (kind == WORKLOAD_SHRINKING)
 		workload->value_bytes = HUGE_BYTES / 16;
 	item_bytes = workload->value_bytes + ENTRY_OVERHEAD_BYTES;

@@ -16,7 +16,6 @@
 #include "tests/support/suite.h"
 
 #define STEP_MS 50
-#define READERS_HOLD_MS 1000
 #define PARK_MS 10000
 
 /* Each stride is this share of the time since the engine last had work. */
@@ -42,7 +41,7 @@ find_duration_ms(const struct executor_job *job)
 	if (current_world == NULL)
 		return 0;
 	if (strcmp(job->name, "remove") == 0)
-		return READERS_HOLD_MS;
+		return AGING_READERS_HOLD_MS;
 	if (strcmp(job->name, "compaction") != 0)
 		return 0;
 	return compaction_pick_bytes(

@@ -21,6 +21,7 @@
 #define MINUTE_MS UINT64_C(60000)
 #define DAY_MS (1440 * MINUTE_MS)
 
+#define AGING_READERS_HOLD_MS 1000
 #define AGING_MEMTABLE_BYTES (256 * KIB)
 
 struct aging_settings {
