@@ -158,7 +158,9 @@ live_period(struct life *life, enum pace pace)
 {
 	struct aging_world *world = &life->world;
 
-	life->first_active = (unsigned)draw_between(life, 0, WORKLOADS_MAX);
+	/* The first workload writes most often. */
+	life->first_active = (unsigned)draw_between(
+	    life, 0, draw_between(life, 0, life->workload_count - 1));
 	life->active_count =
 	    draw_between(life, 0, 3) == 0 ? life->workload_count : 1;
 	write_at_pace(life, pace);
@@ -192,7 +194,8 @@ live(const struct life_size *size, uint64_t seed)
 
 	begin_life(&life, size, seed);
 	life.active_count = life.workload_count;
-	flood(&life, draw_between(&life, 0, 3) * life.limits.capacity_bytes);
+	flood(
+	    &life, draw_between(&life, 0, 3) * life.limits.capacity_bytes / 2);
 	/* Each round has every pace, in a drawn order. */
 	for (unsigned i = 0; i < size->period_count; i++) {
 		if (i % PACE_COUNT == 0)
