@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/memory_budget.h"
 #include "common/feed/feed_format.h"
 #include "common/log/log.h"
@@ -122,10 +123,10 @@ add_own_file(void *context, const char *name, struct error *err)
 static size_t
 fit_feed(uint64_t total_bytes, size_t wanted_bytes)
 {
-	uint64_t bytes =
-	    directory_share(total_bytes, wanted_bytes, FEED_RUNTIME_PARTS);
+	uint64_t bytes = directory_share(total_bytes,
+	    u64_max(wanted_bytes, FEED_BYTES_MIN), FEED_RUNTIME_PARTS);
 
-	return bytes < FEED_BYTES_MIN ? 0 : bytes;
+	return wanted_bytes == 0 || bytes < FEED_BYTES_MIN ? 0 : bytes;
 }
 
 /* Computes the space for memtables in the runtime directory. */
