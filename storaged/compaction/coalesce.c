@@ -3,7 +3,7 @@
 #include "common/base/arithmetic.h"
 
 #define INPUTS_MIN 4
-/* So many are merged whatever their sizes, which bounds their number. */
+/* A run of this length is merged whatever its sizes, to bound the count. */
 #define INPUTS_FORCED 16
 /* A merge maps all its inputs at once. */
 #define INPUTS_MAX 256

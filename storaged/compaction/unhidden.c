@@ -5,7 +5,7 @@
 #include "common/lsm/record/iterator.h"
 #include "common/lsm/record/range_set.h"
 
-/* After so many steps a seek is cheaper. Newer sources may be far larger. */
+/* Beyond this limit a seek is cheaper. Newer sources may be far larger. */
 #define STEPS_MAX 32
 
 struct unhidden_iterator {

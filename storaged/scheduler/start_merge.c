@@ -8,7 +8,7 @@
 #include "storaged/scheduler/rewrite_job.h"
 #include "storaged/tree/tree.h"
 
-/* At about 35 KB each, every process can open so many under a tight limit. */
+/* At about 35 KB each, these fit every process under a tight memory limit. */
 #define TABLES_MAX 512
 
 /* Marks the inputs that cannot be read. Returns true if there is one. */

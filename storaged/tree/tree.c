@@ -233,7 +233,7 @@ tree_reserve_numbers(
 	return STATUS_OK;
 }
 
-/* What a manifest begins with. */
+/* Opens the manifest, and the publisher of views. */
 static enum status
 open_files(struct tree *tree, uint64_t manifest_number, struct error *err)
 {

@@ -7,7 +7,7 @@
 
 #include "tests/simulation/aging_world.h"
 
-/* What the process uses without a store. */
+/* The resources of the process without a store. */
 struct process_use {
 	uint64_t heap_bytes;
 	uint64_t mapping_count;

@@ -17,7 +17,7 @@
 #define HUGE_BYTES (24u << 10)
 #define TINY_BYTES 16
 
-/* What a table stores for an entry besides its value. */
+/* The bytes of a table entry, excluding its value. */
 #define ENTRY_OVERHEAD_BYTES 72
 
 struct workload_value {
