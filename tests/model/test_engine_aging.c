@@ -28,6 +28,7 @@ enum pace {
 };
 
 struct life_size {
+	unsigned workloads_max;
 	unsigned period_count;
 	uint64_t writes_max; /* in a period at a slow pace */
 	uint64_t capacity_bytes_max;
@@ -83,8 +84,8 @@ begin_life(struct life *life, const struct life_size *size, uint64_t seed)
 	    .limits = {.base = aging_measure_process(),
 		.capacity_bytes = capacity,
 		.model_bytes = capacity / 8},
-	    .workload_count = 1 +
-		(unsigned)rng_below(&rng, 1 + rng_below(&rng, WORKLOADS_MAX))};
+	    .workload_count =
+		1 + (unsigned)rng_below(&rng, size->workloads_max)};
 	aging_world_open(&life->world, &settings, rng_next(&rng));
 	printf("seed %" PRIu64 ": %" PRIu64 " KiB on %" PRIu64 " MiB:", seed,
 	    capacity / KIB, settings.disk_bytes / MIB);
@@ -226,17 +227,27 @@ live_lives(const struct life_size *size, uint64_t count)
 }
 
 static void
-small_stores_stay_within_their_bounds(void)
+each_workload_stays_within_its_bounds(void)
 {
-	static const struct life_size size = {PACE_COUNT, 140, MIB};
+	static const struct life_size size = {1, PACE_COUNT, 100, MIB};
 
-	live_lives(&size, WORKLOAD_KIND_COUNT);
+	live_lives(&size, 2 * (uint64_t)WORKLOAD_KIND_COUNT);
+}
+
+static void
+small_mixes_stay_within_their_bounds(void)
+{
+	static const struct life_size size = {
+	    WORKLOADS_MAX, PACE_COUNT, 140, MIB};
+
+	live_lives(&size, 3);
 }
 
 static void
 long_lives_on_full_disks_stay_within_their_bounds(void)
 {
-	static const struct life_size size = {3 * PACE_COUNT, 400, 30 * MIB};
+	static const struct life_size size = {
+	    WORKLOADS_MAX, 3 * PACE_COUNT, 400, 30 * MIB};
 	const char *count = getenv("TEST_LIVES");
 
 	live_lives(&size, count == NULL ? 1 : strtoull(count, NULL, 10));
@@ -246,7 +257,8 @@ int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
-	    SUITE_CASE(small_stores_stay_within_their_bounds),
+	    SUITE_CASE(each_workload_stays_within_its_bounds),
+	    SUITE_CASE(small_mixes_stay_within_their_bounds),
 	    SUITE_CASE(long_lives_on_full_disks_stay_within_their_bounds),
 	};
 
