@@ -74,6 +74,14 @@ void tally_error(struct tally *tally, enum metric_reason reason,
  */
 void tally_failed_write(struct tally *tally, enum status status);
 
+/* Counts a query that has ended, likewise. */
+static inline void
+tally_query(struct tally *tally, bool has_failed)
+{
+	tally->reads.requests++;
+	tally->reads.failures += has_failed;
+}
+
 /* The reason under which a failure is counted. */
 enum metric_reason tally_reason(enum status status);
 

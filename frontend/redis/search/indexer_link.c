@@ -21,8 +21,11 @@
 #include "frontend/core/worker/front.h"
 #include "common/os/clock.h"
 
-/* A frontend may have these however few descriptors there are. */
-#define CONNECTIONS_ASSURED 8U
+/* When no more connections can be opened, this share is for new queries. */
+#define EXPRESS_DIVISOR 4U
+/* A query may keep such a connection for this long while others wait. */
+#define EXPRESS_MS 500U
+
 /* A generous estimate of a frontend's descriptors that are not connections. */
 #define OTHER_DESCRIPTORS 64U
 /* Connections but the first are closed if they were not used for this long. */
@@ -69,7 +72,7 @@ struct indexer_link {
 	unsigned up_count;
 	uint64_t lost_ms; /* when a connection was last lost */
 	struct loop_timer *idle_timer;
-	TAILQ_HEAD(, indexer_query) queue;
+	TAILQ_HEAD(query_list, indexer_query) queue;
 	unsigned queued_count;
 };
 
@@ -88,6 +91,10 @@ struct indexer_query {
 	uint64_t fresh_ns;
 	uint64_t timeout_ms;
 	uint64_t pause_ms;
+	bool was_sent;
+	bool
+	    is_displaced; /* from an express connection; it needs another kind */
+	bool is_unanswered; /* the indexer was down or silent for too long */
 	uint64_t lost_incarnation; /* the indexer that died with it; or 0 */
 	struct indexer_result result;
 };
@@ -124,6 +131,8 @@ end_query(struct indexer_query *query)
 {
 	move_query(query, QUERY_ENDED);
 	query->result.waited_ms = waited_ms(query);
+	if (query->result.error.code != STATUS_CONFLICT)
+		tally_query(&query->link->front->tally, query->is_unanswered);
 	loop_timer_start(query->timer, 0);
 }
 
@@ -271,18 +280,34 @@ add_connection(struct indexer_link *link, struct error *err)
  * for the workers of both ports, and for their successors in a handover.
  */
 static bool
-has_spare_descriptor(const struct indexer_link *link)
+may_add_connection(const struct indexer_link *link)
 {
+	unsigned count = link->connection_count;
 	const struct front *front = link->front;
-	uint64_t limit = net_connections_max(UINT_MAX);
-	uint64_t workers = settings_has(front->settings, "workers")
+	uint64_t limit;
+	uint64_t workers;
+
+	if (count < SEARCH_CONNECTIONS_ASSURED)
+		return true;
+	limit = net_connections_max(UINT_MAX);
+	workers = settings_has(front->settings, "workers")
 	    ? settings_u64(front->settings, "workers")
 	    : 1;
+	return count < SEARCH_CONNECTIONS_MAX &&
+	    count < u64_min(limit / 4, SEARCH_PORT_CONNECTIONS) / workers &&
+	    net_stream_count(front->net) + count + OTHER_DESCRIPTORS < limit;
+}
 
-	return link->connection_count < limit / (4 * workers) &&
-	    net_stream_count(front->net) + link->connection_count +
-		OTHER_DESCRIPTORS <
-	    limit;
+/* The express connections are the last ones. */
+static bool
+is_express(const struct connection *connection)
+{
+	const struct indexer_link *link = connection->link;
+	unsigned count = link->connection_count;
+
+	return connection >=
+	    link->connections + count - count / EXPRESS_DIVISOR &&
+	    !may_add_connection(link);
 }
 
 /* One connection is enough to notice the start of an indexer that is down. */
@@ -292,10 +317,9 @@ needs_connection(const struct indexer_link *link)
 	unsigned count = link->connection_count;
 
 	if (link->queued_count <= count - link->up_count ||
-	    count == SEARCH_CONNECTIONS_MAX ||
 	    (count > 0 && link->up_count == 0))
 		return false;
-	return count < CONNECTIONS_ASSURED || has_spare_descriptor(link);
+	return may_add_connection(link);
 }
 
 /* Queries take the first free connection, so the idle ones are the last. */
@@ -310,6 +334,7 @@ close_idle_connections(void *context)
 		    &link->connections[link->connection_count - 1];
 
 		if (now_ms < last->used_ms + IDLE_MS ||
+		    link->queued_count > 0 ||
 		    (last->is_up && !ipc_client_is_ready(last->client))) {
 			loop_timer_start(link->idle_timer, IDLE_MS);
 			return;
@@ -327,6 +352,7 @@ send_query(struct connection *connection, struct indexer_query *query)
 
 	move_query(query, QUERY_SENT);
 	query->connection = connection;
+	query->was_sent = true;
 	connection->query = query;
 	connection->used_ms = loop_now_ms(query->link->front->loop);
 	for (size_t i = 0; i < query->requests.count; i++) {
@@ -340,14 +366,41 @@ send_query(struct connection *connection, struct indexer_query *query)
 	buffer_deinit(&payload);
 }
 
+/*
+ * Prefers the newest query that was never sent, which thus passes a backlog of
+ * long ones. The other connections serve the oldest. May return NULL.
+ */
+static struct indexer_query *
+find_express_query(struct indexer_link *link)
+{
+	struct indexer_query *oldest = NULL;
+	struct indexer_query *query;
+
+	TAILQ_FOREACH_REVERSE(query, &link->queue, query_list, queue_link)
+	{
+		if (!query->was_sent)
+			return query;
+		if (!query->is_displaced)
+			oldest = query;
+	}
+	return oldest;
+}
+
 static void
 dispatch_queries(struct indexer_link *link)
 {
 	struct indexer_query *query = TAILQ_FIRST(&link->queue);
 
 	for (unsigned i = 0; query != NULL && i < link->connection_count; i++) {
-		if (ipc_client_is_ready(link->connections[i].client))
-			send_query(&link->connections[i], query);
+		struct connection *connection = &link->connections[i];
+
+		if (!ipc_client_is_ready(connection->client))
+			continue;
+		if (is_express(connection))
+			query = find_express_query(link);
+		if (query == NULL)
+			return;
+		send_query(connection, query);
 		query = TAILQ_FIRST(&link->queue);
 	}
 	/* Each takes several turns of a busy indexer, so they open together. */
@@ -398,6 +451,43 @@ give_up(struct indexer_query *query, enum status status, const char *reason)
 	fail_query(query, status, reason);
 }
 
+static void
+give_up_on_indexer(
+    struct indexer_query *query, enum status status, const char *reason)
+{
+	query->is_unanswered = true;
+	give_up(query, status, reason);
+}
+
+/* A cursor's read consumes rows, so it cannot start again. */
+static bool
+must_give_way(const struct indexer_query *query)
+{
+	const struct connection *connection = query->connection;
+	enum search_verb verb = query->requests.all[0].verb;
+
+	return query->state == QUERY_SENT && verb != SEARCH_CURSOR_READ &&
+	    verb != SEARCH_CURSOR_DEL &&
+	    loop_now_ms(query->link->front->loop) - connection->used_ms >=
+	    EXPRESS_MS &&
+	    is_express(connection) && find_express_query(query->link) != NULL;
+}
+
+static void
+displace_query(struct indexer_query *query)
+{
+	cancel_query(query);
+	query->is_displaced = true;
+	queue_query(query);
+}
+
+static bool
+is_crowded_out(const struct indexer_query *query)
+{
+	return query->is_displaced && query->state == QUERY_QUEUED &&
+	    waited_ms(query) > query->timeout_ms;
+}
+
 /* FT.DROPINDEX DD is a write, and finishes without its client. */
 static bool
 is_connection_ending(const struct indexer_query *query)
@@ -428,11 +518,17 @@ on_timer(void *context)
 		    "the query was ended because its client has closed the "
 		    "connection, or the node stops");
 	else if (link->up_count == 0 && down_ms > GRACE_MS)
-		fail_query(query, STATUS_UNAVAILABLE,
+		give_up_on_indexer(query, STATUS_UNAVAILABLE,
 		    "the indexer is down; see the node's log");
+	else if (is_crowded_out(query))
+		fail_query(query, STATUS_BUSY,
+		    "too many long queries are running; this one has waited "
+		    "for its whole TIMEOUT");
 	else if (is_overdue(query))
-		give_up(query, STATUS_TIMEOUT,
+		give_up_on_indexer(query, STATUS_TIMEOUT,
 		    "the indexer did not answer in time");
+	else if (must_give_way(query))
+		displace_query(query);
 	else if (query->state == QUERY_PAUSED)
 		queue_query(query);
 	else

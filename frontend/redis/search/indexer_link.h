@@ -5,6 +5,10 @@
  * A query whose index is not ready pauses without a connection, and is sent
  * again. So is one that was in flight when the indexer died, but only once.
  *
+ * Long queries cannot keep all connections. When no more can be opened, a
+ * quarter are express connections. A query that has held one for half a second
+ * gives way to a waiting one, and starts again on an ordinary connection.
+ *
  * Failure    Every query ends, at the latest a few seconds after its TIMEOUT,
  *            or a second after its client has left. The indexer then drops it.
  * Ownership  Close a query before its session, and all of them before the link.

@@ -24,6 +24,9 @@
 #define SEARCH_SOCKET_NAME "indexer.sock" /* in the runtime directory */
 /* The indexer alternates between queries, so a short one passes long ones. */
 #define SEARCH_CONNECTIONS_MAX 64U /* of one frontend */
+/* The frontends of a port share these, but each may have a few. */
+#define SEARCH_PORT_CONNECTIONS 128U
+#define SEARCH_CONNECTIONS_ASSURED 8U
 #define SEARCH_REPLY_BYTES_MAX ((size_t)64 << 20)
 #define SEARCH_QUERY_BYTES_MAX (1U << 20)
 #define SEARCH_REQUESTS_MAX 1024U /* in one message */

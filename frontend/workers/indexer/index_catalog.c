@@ -91,6 +91,18 @@ index_catalog_find(const struct index_catalog *catalog, unsigned database,
 	    : NULL;
 }
 
+bool
+index_catalog_has_dropped(
+    const struct index_catalog *catalog, const struct index *index)
+{
+	const struct index_name *found;
+
+	if (index->is_defined)
+		return false;
+	found = name_table_find(&catalog->names, index->database, index->name);
+	return found == NULL || found->index->cursor_hash != index->cursor_hash;
+}
+
 static void
 stop_following(struct index_catalog *catalog, struct index *index)
 {

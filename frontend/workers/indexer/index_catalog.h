@@ -29,6 +29,10 @@ void index_catalog_deinit(struct index_catalog *catalog);
 struct index *index_catalog_find(const struct index_catalog *catalog,
     unsigned database, struct slice name, uint64_t definition_hash);
 
+/* For an index that was found earlier. FT.ALTER does not drop it. */
+bool index_catalog_has_dropped(
+    const struct index_catalog *catalog, const struct index *index);
+
 /*
  * These read all definitions, or one key of the system database, from the view.
  */

@@ -47,6 +47,9 @@
  */
 #define SAVE_MS failure_timeout(SILENCE_OF_WORKER, 500)
 
+/* One for each connection of 64 frontends on each port, so that none waits. */
+#define REQUESTS_MAX (2 * 64 * SEARCH_CONNECTIONS_ASSURED)
+
 struct indexer {
 	struct worker *worker;
 	struct index_shared shared;
@@ -243,9 +246,8 @@ on_start(void *context, struct worker *worker, struct error *err)
 	struct loop *loop = worker_loop(worker);
 	struct indexer *indexer = context;
 	char path[PATH_BYTES_MAX];
-	/* The slow queries of one frontend leave room for those of others. */
 	struct ipc_server_options server = {path, on_request, run_turn,
-	    .context = indexer, .requests_max = 2 * SEARCH_CONNECTIONS_MAX};
+	    .context = indexer, .requests_max = REQUESTS_MAX};
 
 	bus_guard_install();
 	indexer->worker = worker;

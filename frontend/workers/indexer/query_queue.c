@@ -22,7 +22,7 @@ struct queued_request {
 	uint64_t parsed_ms; /* the time that parsing its queries has taken */
 	bool is_parsing; /* its last slice has not sufficed for that */
 	bool is_running;
-	bool is_abandoned;
+	enum status abandoned; /* unless OK, the status of its reply */
 	uint64_t slice_end_ns;
 	struct command_turn turn; /* has a fiber in a slice, and in a pause */
 	struct index_query *current; /* the query that the fiber works on */
@@ -79,9 +79,9 @@ run_fiber(struct queued_request *request, void (*run)(void *request))
 
 /* A paused request must still return from its step, which frees its memory. */
 static void
-abandon(struct queued_request *request)
+abandon(struct queued_request *request, enum status status)
 {
-	request->is_abandoned = true;
+	request->abandoned = status;
 	if (request->turn.fiber != NULL)
 		budget_fail(&request->current->command.budget,
 		    "ERR the query was abandoned");
@@ -90,7 +90,7 @@ abandon(struct queued_request *request)
 static void
 close_request(struct queued_request *request)
 {
-	abandon(request);
+	abandon(request, STATUS_SHUTDOWN);
 	while (request->turn.fiber != NULL)
 		(void)run_fiber(request, NULL);
 	for (size_t i = 0; i < request->count; i++)
@@ -121,7 +121,11 @@ query_queue_deinit(struct query_queue *queue)
 static void
 answer(struct queued_request *request, enum status status, struct slice payload)
 {
-	ipc_request_reply(request->ipc, status, payload);
+	if (request->abandoned == STATUS_OK)
+		ipc_request_reply(request->ipc, status, payload);
+	else
+		ipc_request_reply(
+		    request->ipc, request->abandoned, SLICE_EMPTY);
 	request->ipc = NULL;
 }
 
@@ -175,7 +179,7 @@ finish_query(struct queued_request *request, struct index_query *query)
 static bool
 is_slice_over(const struct queued_request *request)
 {
-	return request->is_abandoned ||
+	return request->abandoned != STATUS_OK ||
 	    clock_monotonic_ns(&clock_system) >= request->slice_end_ns;
 }
 
@@ -432,6 +436,17 @@ has_work(const struct queued_request *request)
 	return request->is_parsing || request->is_running;
 }
 
+static bool
+has_dropped_index(const struct queued_request *request)
+{
+	for (size_t i = request->done_count; i < request->count; i++)
+		if (request->queries[i].index != NULL &&
+		    index_catalog_has_dropped(request->queue->follower->catalog,
+			request->queries[i].index))
+			return true;
+	return false;
+}
+
 static void
 serve_request(struct queued_request *request)
 {
@@ -447,12 +462,14 @@ serve_request(struct queued_request *request)
 		try_start(request);
 	if (request->is_running)
 		(void)run_fiber(request, run_steps);
-	if (request->ipc == NULL || !has_work(request) ||
-	    !ipc_request_is_orphan(request->ipc))
+	if (request->ipc == NULL)
 		return;
-	abandon(request);
-	if (request->turn.fiber == NULL)
-		answer(request, STATUS_SHUTDOWN, SLICE_EMPTY);
+	if (has_work(request) && ipc_request_is_orphan(request->ipc))
+		abandon(request, STATUS_SHUTDOWN);
+	else if (has_work(request) && has_dropped_index(request))
+		abandon(request, STATUS_CONFLICT);
+	if (request->abandoned != STATUS_OK && request->turn.fiber == NULL)
+		answer(request, request->abandoned, SLICE_EMPTY);
 }
 
 /*

@@ -6,7 +6,7 @@
  *
  * A request is parsed and run in slices, on a fiber. It keeps the fiber only
  * while it is paused in the middle of a step. It ends within a slice or two
- * once its frontend has closed the connection.
+ * once its frontend has closed the connection, or its index is dropped.
  *
  * The queries of a MULTI are one request. They take their snapshots together,
  * and then run one after the other.
