@@ -436,3 +436,21 @@ script_cursor_take(struct slice *bytes, struct slice *cursor)
 	}
 	return false;
 }
+
+void
+script_unreadable_add(struct buffer *notes)
+{
+	script_refusal_add(
+	    notes, &(struct script_refusal){SCRIPT_UNREADABLE, SLICE_EMPTY});
+}
+
+bool
+script_unreadable_find(struct slice notes)
+{
+	struct script_refusal note;
+
+	while (script_refusal_take(&notes, &note))
+		if (note.access == SCRIPT_UNREADABLE)
+			return true;
+	return false;
+}

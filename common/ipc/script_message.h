@@ -59,6 +59,8 @@
  *   - A table that the worker found corrupt, in any script's part: u8
  *     SCRIPT_DAMAGE, u32 8, and the u64 table number, which is valid only on
  *     the worker's node.
+ *   - That the script has met unreadable data, even if it has caught the error:
+ *     u8 SCRIPT_UNREADABLE, u32 0.
  *   - The script's statistics: script_counts.h.
  *
  * A script that needs a large collection built is aborted, with a note: u8
@@ -153,6 +155,9 @@ struct script_called {
 /* The same for a request to build a collection. */
 #define SCRIPT_BUILD 252
 
+/* The same for a read that has failed because of corruption or an I/O error. */
+#define SCRIPT_UNREADABLE 246
+
 struct script_result {
 	enum script_outcome outcome;
 	uint32_t set;
@@ -224,6 +229,10 @@ uint64_t script_refusals_find_damage(struct slice refusals);
 
 /* Finds the SCRIPT_BUILD in the notes of one script. */
 bool script_notes_find_build(struct slice notes, struct slice *request);
+
+/* Adds SCRIPT_UNREADABLE to the notes of one script, or finds it there. */
+void script_unreadable_add(struct buffer *notes);
+bool script_unreadable_find(struct slice notes);
 
 /* Consumes the next script's refusals; empty if the reply has none. */
 struct slice script_refusals_decode(struct slice *refusals);

@@ -257,6 +257,7 @@ frame_answer(struct session *session, struct request *request)
 	};
 	enum answer answer = ANSWER_DONE;
 
+	tcp_forget_failure(tcp);
 	if (UNLIKELY(
 		session_is_paused(session, request->class == REQUEST_WRITE)) &&
 	    !is_between_shards(frames->request.opcode))

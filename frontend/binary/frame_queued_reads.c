@@ -101,6 +101,7 @@ frame_queued_run(struct session *session, const struct queued_read *read)
 	CHECK(take_frame(&bytes, &frame) &&
 	    frame_request_decode(&frame, &header.limits, &request, &index,
 		&ignored) == FRAME_STATUS_OK);
+	tcp_forget_failure(tcp);
 	if (read->reader != NULL) {
 		run_request(session, read, &request, header.types);
 	} else {

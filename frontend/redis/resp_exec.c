@@ -445,22 +445,27 @@ resp_exec_reply(struct resp *resp, const struct resp_pending *pending,
 {
 	struct resp_transaction *transaction = pending->transaction;
 	struct front *front = resp->tcp->front;
+	bool is_unreadable = false;
 	struct error err;
 
 	/* The commands that run now must see the transaction's writes. */
 	front->is_fresh = false;
 	(void)!front_refresh(front, &err);
 	resp->is_replying = true;
+	tcp_forget_failure(resp->tcp);
 	if (result->outcome != WRITE_EVALUATED) {
 		error_set(&err, result->status, "%s", result->reason);
 		resp_exec_fail(&err, result->outcome == WRITE_UNKNOWN, out);
 	} else if (pending->form != PENDING_SCRIPT) {
 		reply_from_batch(resp, transaction, result, out);
 	} else if (result->group.result == GROUP_APPLIED) {
+		is_unreadable = script_unreadable_find(resp->scripts.notes);
 		reply_from_worker(resp, transaction, out);
 	} else {
 		reply_to_failed_commit(pending, result, out);
 	}
+	if (is_unreadable || tcp_met_unreadable(resp->tcp))
+		tally_unreadable_result(&front->tally, METRIC_PROTOCOL_RESP);
 	resp->is_replying = false;
 	resp_transaction_close(transaction);
 	if (!resp->client.is_watching)

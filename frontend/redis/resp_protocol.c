@@ -3,7 +3,6 @@
 #include "frontend/redis/server/resp_state.h"
 
 #include "common/base/mem.h"
-#include "common/base/mem_release.h"
 #include "common/command/reply.h"
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
@@ -30,6 +29,7 @@
 #include "frontend/redis/resp_read_ahead.h"
 #include "frontend/redis/resp_route.h"
 #include "frontend/redis/resp_stop.h"
+#include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/search/catalog_commit.h"
 #include "frontend/redis/search/indexer_link.h"
 #include "frontend/redis/sentinel/sentinel.h"
@@ -245,6 +245,7 @@ find(struct resp *resp, struct request *request)
 	request->is_last = answer == ANSWER_CLOSE;
 	if (transaction != NULL)
 		resp_transaction_break(transaction);
+	tcp_forget_failure(resp->tcp);
 	finish(resp, request);
 }
 
@@ -413,6 +414,7 @@ resp_answer(struct session *session, struct request *request)
 	resp->call.moves = false;
 	resp->call.hit_limit = false;
 	resp->call.may_move = !resp->is_in_multi;
+	tcp_forget_failure(resp->tcp);
 	answer = UNLIKELY(stat->is_watched)
 	    ? run_watched(resp, session, request)
 	    : run_checked(resp, session, request);
@@ -444,6 +446,10 @@ resp_answer(struct session *session, struct request *request)
 		answer = ANSWER_DONE;
 	resp_stats_answered(&server->stats, stat);
 	finish(resp, request);
+	/* The error may be an element of an array, as in the reply to EXEC. */
+	if (UNLIKELY(tcp_met_unreadable(resp->tcp)) &&
+	    (resp->is_in_multi || resp->call.hit_limit))
+		tcp_set_error(resp->tcp, request);
 	/* It may have been the one that asked for silence. */
 	if (UNLIKELY(resp->client.muting != RESP_SPEAKS))
 		request->on_taken = on_taken;
@@ -464,7 +470,7 @@ resp_try_out(struct session *session, struct request *request)
 	call->may_move = call->is_published = true;
 	answer = run_watched(resp, session, request);
 	call->is_published = false;
-	resp->tcp->reader.failure = STATUS_OK;
+	tcp_forget_failure(resp->tcp);
 	if (tcp_task_has_begun(&resp->task))
 		tcp_task_deinit(&resp->task);
 	return answer <= ANSWER_DONE &&
@@ -489,20 +495,6 @@ resp_fail(
 	    resp->call.command->kind == KIND_WATCH)
 		resp->client.is_watching = resp->client.has_lost_watch = true;
 	finish(resp, request);
-}
-
-/* What the script returned, if what it has written is written. */
-static void
-reply_to_script(
-    struct resp *resp, const struct write_result *result, struct buffer *out)
-{
-	static const struct resp_pending written = {.form = PENDING_OK};
-	struct reply_cursor cursor = result->commands;
-
-	if (result->group.result == GROUP_APPLIED)
-		mem_release_move(out, resp->scripts.reply);
-	else
-		resp_pending_reply(&written, &result->group, &cursor, out);
 }
 
 /* A write has its reply. */
@@ -548,7 +540,7 @@ resp_reply(struct session *session, const struct pending_write *write,
 		resp_exec_reply(session->protocol_state, &pending, result, out);
 	else if (UNLIKELY(pending.form == PENDING_SCRIPT) &&
 	    result->outcome == WRITE_EVALUATED)
-		reply_to_script(session->protocol_state, result, out);
+		script_client_reply(session->protocol_state, result, out);
 	else if (UNLIKELY(pending.form >= PENDING_POPPED) &&
 	    result->outcome == WRITE_EVALUATED)
 		resp_drain_reply(resp, &pending, result, out);

@@ -178,6 +178,7 @@ resp_queued_run(struct session *session, const struct queued_read *read)
 	struct header header;
 
 	memcpy(&header, read->request.data, sizeof(header));
+	tcp_forget_failure(resp->tcp);
 	if (read->reader != NULL) {
 		run_commands(resp, read, &header);
 	} else {
@@ -185,11 +186,12 @@ resp_queued_run(struct session *session, const struct queued_read *read)
 		resp_read_fail(read->failure, read->out);
 	}
 	if (resp_count_error(server, &server->stats.rows[header.row],
-		ROW_FAILED, read->out, mark)) {
+		ROW_FAILED, read->out, mark))
 		(void)shard_route_complete(session->front, read->out, mark);
-		tally_error(&resp->tcp->front->tally,
-		    tcp_take_reason(resp->tcp), METRIC_PROTOCOL_RESP);
-	}
+	else if (!tcp_met_unreadable(resp->tcp))
+		return;
+	tally_error(&resp->tcp->front->tally, tcp_take_reason(resp->tcp),
+	    METRIC_PROTOCOL_RESP);
 }
 
 void

@@ -15,7 +15,7 @@ tcp_take_reason(struct tcp_shared *tcp)
 {
 	enum status failure = tcp->reader.failure;
 
-	tcp->reader.failure = STATUS_OK;
+	tcp_forget_failure(tcp);
 	return failure == STATUS_OK ? METRIC_REASON_INVALID
 				    : tally_reason(failure);
 }
@@ -62,6 +62,6 @@ tcp_estimate(struct tcp_shared *tcp, const struct request *request)
 	 * The session waits for values on the disk, and then retries the
 	 * request. The store reports any other failure.
 	 */
-	tcp->reader.failure = STATUS_OK;
+	tcp_forget_failure(tcp);
 	return (struct tcp_copies){0};
 }

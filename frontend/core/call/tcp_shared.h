@@ -50,6 +50,20 @@ struct tcp_shared {
 /* Makes `server` current. */
 void tcp_update(struct tcp_shared *tcp);
 
+/* Call before a request runs, so that it does not inherit another's failure. */
+static inline void
+tcp_forget_failure(struct tcp_shared *tcp)
+{
+	tcp->reader.failure = STATUS_OK;
+}
+
+/* Returns true if the current request has met unreadable data. */
+static inline bool
+tcp_met_unreadable(const struct tcp_shared *tcp)
+{
+	return key_reader_is_unreadable(tcp->reader.failure);
+}
+
 /* Returns the reason for an error reply: the read that failed, if one did. */
 enum metric_reason tcp_take_reason(struct tcp_shared *tcp);
 

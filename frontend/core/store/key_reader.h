@@ -28,9 +28,17 @@ struct key_reader {
 	struct arena memory; /* for the stored keys of the current call */
 	/* Of the last read through tcp_reader_store() that failed; OK: none. */
 	enum status failure;
+	uint64_t unreadable_count; /* such reads that met unreadable data */
 };
 
 void key_reader_deinit(struct key_reader *reader);
+
+/* Returns true if a read that failed with `status` has met unreadable data. */
+static inline bool
+key_reader_is_unreadable(enum status status)
+{
+	return status == STATUS_CORRUPT || status == STATUS_IO;
+}
 
 /*
  * Finds what the key has; its own bytes are not in *out. STATUS_COLD where that

@@ -31,6 +31,7 @@ failed(struct key_reader *reader, const struct error *err)
 {
 	if (err->code != STATUS_COLD)
 		reader->failure = err->code;
+	reader->unreadable_count += key_reader_is_unreadable(err->code);
 	return err->code;
 }
 

@@ -160,6 +160,13 @@ tally_error(struct tally *tally, enum metric_reason reason,
 }
 
 void
+tally_unreadable_result(struct tally *tally, enum metric_protocol protocol)
+{
+	count_error(METRIC_REASON_CORRUPT, protocol);
+	count_write_failure(tally, STATUS_CORRUPT);
+}
+
+void
 tally_failed_write(struct tally *tally, enum status status)
 {
 	tally->writes.requests++;

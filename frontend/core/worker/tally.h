@@ -69,6 +69,14 @@ void tally_error(struct tally *tally, enum metric_reason reason,
     enum metric_protocol protocol);
 
 /*
+ * Counts a request that has met unreadable data although its result is not a
+ * failure: a transaction, a script or a blocking command. tally_result() counts
+ * the request itself.
+ */
+void
+tally_unreadable_result(struct tally *tally, enum metric_protocol protocol);
+
+/*
  * Counts a write that the frontend has refused with `status`, or a script that
  * could not run, for request_monitor.h.
  */

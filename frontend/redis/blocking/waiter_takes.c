@@ -529,6 +529,10 @@ look_first(struct waiter *waiter)
 
 		if (read_contents(waiter->waiters, waiter->places[i].key,
 			&contents, &err) != STATUS_OK) {
+			if (key_reader_is_unreadable(err.code))
+				tally_unreadable_result(
+				    &waiter->resp->tcp->front->tally,
+				    METRIC_PROTOCOL_RESP);
 			resp_read_fail(&err, &waiter->reply);
 			waiter_answer(waiter);
 			return;

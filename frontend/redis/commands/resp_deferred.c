@@ -4,6 +4,7 @@
 #include "frontend/core/session/session.h"
 #include "frontend/core/store/tcp_reader.h"
 #include "frontend/core/store/value_view.h"
+#include "frontend/core/worker/front.h"
 
 #define INLINE_BYTES (256u << 10)
 
@@ -89,6 +90,10 @@ step_part(struct reply_source *source, struct buffer *out, bool *is_end,
 	const struct tcp_store store = tcp_reader_store(&reader);
 	enum status status = part->step(part, &store, out, is_end, err);
 
+	/* The part has replied with an error, instead of aborting the reply. */
+	if (status == STATUS_OK && key_reader_is_unreadable(reader.failure))
+		tally_error(&source->session->front->tally,
+		    METRIC_REASON_CORRUPT, METRIC_PROTOCOL_RESP);
 	key_reader_deinit(&reader);
 	return status;
 }

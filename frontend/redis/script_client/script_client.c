@@ -536,10 +536,8 @@ report_damage(const struct script_client *client, struct slice refusals)
 	struct damage_reporter *reporter = client->tcp->front->damage;
 	uint64_t table = script_refusals_find_damage(refusals);
 
-	if (table == 0)
-		return;
-	tally_failed_write(&client->tcp->front->tally, STATUS_CORRUPT);
-	if (reporter != NULL && !damage_reporter_is_busy(reporter))
+	if (table != 0 && reporter != NULL &&
+	    !damage_reporter_is_busy(reporter))
 		damage_reporter_send(reporter, table);
 }
 

@@ -29,6 +29,7 @@
 struct resp;
 struct script_client;
 struct tcp_shared;
+struct write_result;
 
 /* For as many workers as the settings say. */
 struct script_client *script_client_create(struct tcp_shared *tcp);
@@ -67,5 +68,9 @@ void script_client_on_keys_free(struct script_client *client);
 
 /* SCRIPT KILL: aborts the slow scripts and returns their number. */
 unsigned script_client_kill(struct script_client *client);
+
+/* Writes what the script returned, if its writes have taken effect. */
+void script_client_reply(
+    struct resp *resp, const struct write_result *result, struct buffer *out);
 
 #endif

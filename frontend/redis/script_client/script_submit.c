@@ -1,12 +1,15 @@
 /* Turns a client's request into a queued call. */
+#include "common/base/mem_release.h"
 #include "common/types/value_module.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/write_pacing.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/write_intent.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/script_client/script_client_private.h"
 #include "frontend/redis/server/resp_state.h"
+#include "frontend/write_client/write_client.h"
 
 /* Adds the caller's ACL to the request, if the caller is restricted. */
 static enum status
@@ -164,4 +167,20 @@ script_client_resubmit_multi(struct resp *resp,
 	call->runs_alone = true;
 	enqueue(resp->tcp->scripts, call);
 	return true;
+}
+
+void
+script_client_reply(
+    struct resp *resp, const struct write_result *result, struct buffer *out)
+{
+	static const struct resp_pending written = {.form = PENDING_OK};
+	struct reply_cursor cursor = result->commands;
+
+	if (script_unreadable_find(resp->scripts.notes))
+		tally_unreadable_result(
+		    &resp->tcp->front->tally, METRIC_PROTOCOL_RESP);
+	if (result->group.result == GROUP_APPLIED)
+		mem_release_move(out, resp->scripts.reply);
+	else
+		resp_pending_reply(&written, &result->group, &cursor, out);
 }

@@ -276,6 +276,7 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 		    : 1);
 	scripts->round = script_round_create(
 	    &store, &scripts->server, scripts->subscriptions);
+	script_round_watch_reads(scripts->round, &scripts->reader);
 }
 
 static enum status

@@ -11,6 +11,7 @@
 #include "common/ipc/script_message.h"
 #include "common/quota/usage_page.h"
 #include "frontend/access/user.h"
+#include "frontend/core/store/key_reader.h"
 #include "frontend/redis/commands/document_route.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_slots.h"
@@ -71,6 +72,7 @@ struct outcome {
 
 struct script_round {
 	struct tcp_store store;
+	const struct key_reader *reader; /* under `store`; or NULL */
 	struct overlay *overlay;
 	struct script_commands *commands;
 	struct script_cursors *cursors;
@@ -471,6 +473,12 @@ note_change(struct script_round *round, const struct script_request *request,
 	script_change_add(&round->refusals, &change);
 }
 
+static uint64_t
+count_unreadable(const struct script_round *round)
+{
+	return round->reader != NULL ? round->reader->unreadable_count : 0;
+}
+
 /* Runs the next request. Returns false if it was aborted. */
 static bool
 run_next(struct script_round *round, const struct script_request *request,
@@ -480,6 +488,7 @@ run_next(struct script_round *round, const struct script_request *request,
 	struct slice arguments = request->arguments;
 	struct script_client client;
 	struct cached_script script = {0};
+	uint64_t unreadable_count = count_unreadable(round);
 	bool goes_on = true;
 
 	outcome->names.begin = buffer_size(&round->new_names);
@@ -510,6 +519,8 @@ run_next(struct script_round *round, const struct script_request *request,
 		script_cache_keep(round->cache, &script, false, 0);
 	}
 	script_watchdog_end();
+	if (count_unreadable(round) != unreadable_count)
+		script_unreadable_add(&round->refusals);
 	/* The frontend counts a single command by its reply. */
 	call_stats_finish(script_commands_stats(round->commands),
 	    text_behind(buffer_slice(&round->replies), outcome->reply.begin),
@@ -671,6 +682,10 @@ refuse_last(struct script_round *round, const struct error *err)
 	resp_write_error(&round->replies, "%sERR not applied: %s",
 	    last->is_exec ? EXEC_ABORTED : "", err->text);
 	last->reply.end = buffer_size(&round->replies);
+	if (key_reader_is_unreadable(err->code)) {
+		script_unreadable_add(&round->refusals);
+		last->refused.end = buffer_size(&round->refusals);
+	}
 }
 
 /* Encodes the reply of the round. A slow script has a reply of its own. */
@@ -717,6 +732,13 @@ void
 script_round_set_cursors(struct script_round *round, struct cursor_cache *cache)
 {
 	script_cursors_set_cache(round->cursors, cache);
+}
+
+void
+script_round_watch_reads(
+    struct script_round *round, const struct key_reader *reader)
+{
+	round->reader = reader;
 }
 
 static void

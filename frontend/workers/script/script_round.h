@@ -18,6 +18,7 @@
 #include "common/base/slice.h"
 
 struct cursor_cache;
+struct key_reader;
 struct script_round;
 struct subscription_reader;
 struct tcp_server;
@@ -46,6 +47,10 @@ void script_round_set_shortage(struct script_round *round, bool is_disk_short,
 /* See script_cursors_set_cache(). */
 void script_round_set_cursors(
     struct script_round *round, struct cursor_cache *cache);
+
+/* Borrows the store's reader, to note the scripts that meet unreadable data. */
+void script_round_watch_reads(
+    struct script_round *round, const struct key_reader *reader);
 
 /* For a signal handler: marks the current script slow; returns its number. */
 uint32_t script_round_mark_slow(struct script_round *round);
