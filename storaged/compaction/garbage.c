@@ -45,7 +45,7 @@ estimate_table(const struct catalog *catalog,
 	struct garbage garbage = {0};
 
 	/* Replacing a table that has another link only takes more space. */
-	if (table->damaged || (table->is_linked && options->is_space_low))
+	if (table->damaged || (table->is_linked && options->keeps_linked))
 		return garbage;
 	/* An entry can be both hidden and expired. */
 	garbage.purgeable_bytes = expired +

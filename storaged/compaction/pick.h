@@ -32,6 +32,7 @@ struct pick_options {
 	uint64_t level1_bytes_max;
 	unsigned level_multiplier;
 	uint64_t table_bytes_max;
+	bool keeps_linked; /* the disk has no room to copy hard-linked tables */
 	uint64_t headroom_bytes; /* that may be written before the soft limit */
 	bool quiet; /* nothing has been flushed for a while */
 	bool is_disk_tight; /* space must return as early as it can */

@@ -152,7 +152,10 @@ update_options(struct compactor *compactor, bool is_quiet)
 	options->is_space_low = options->is_disk_tight ||
 	    options->headroom_bytes <
 		flush_bytes(compactor) + step_bytes(compactor);
-	if (options->is_space_low)
+	options->keeps_linked = options->is_space_low ||
+	    options->headroom_bytes < catalog_bytes(catalog_of(compactor));
+	if (options->is_space_low ||
+	    (options->keeps_linked && (is_quiet || options->is_thorough)))
 		(void)tree_measure_linked_bytes(
 		    compactor->merging.rewrite.tree);
 }

@@ -241,7 +241,11 @@ answer_waiting(struct service *service, const struct waiting *waiting)
 	engine_status(service->engine, &status);
 	trouble = waiting->settled ? status.trouble : status.flush_trouble;
 	if (trouble[0] != '\0')
-		error_set(&outcome, STATUS_UNAVAILABLE, "%s", trouble);
+		error_set(&outcome,
+		    waiting->settled && status.disk_state != SPACE_OK
+			? STATUS_NO_SPACE
+			: STATUS_UNAVAILABLE,
+		    "%s", trouble);
 	else if (status.recovery_sequence < waiting->sequence ||
 	    (waiting->settled && engine_busy(service->engine)))
 		return false;

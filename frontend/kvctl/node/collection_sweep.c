@@ -125,8 +125,11 @@ collection_sweep(const struct kvctl *kvctl, struct error *err)
 	    : field_text(node, "data_dir");
 	options.goes_by_store_clock =
 	    !json_is_true(json_object_get(store, "standalone"));
-	if (status == STATUS_OK)
+	if (status == STATUS_OK) {
+		/* Without a quorum, the sweep uses what this node has applied. */
+		(void)!sink_pass_read_barrier(kvctl, err);
 		status = sweep_store(&sweep, &options, err);
+	}
 	json_decref(store);
 	json_decref(node);
 	return status == STATUS_OK && sweep.origin.number > 0

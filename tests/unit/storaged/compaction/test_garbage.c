@@ -96,7 +96,7 @@ a_table_with_another_link_is_not_purged_while_space_is_low(void)
 	struct table_file *table = add(&catalog, 2, 900, "a", "z");
 
 	add(&catalog, 1, 0, "a", "z");
-	options.is_space_low = true;
+	options.is_space_low = options.keeps_linked = true;
 	CU_ASSERT_PTR_EQUAL(plan_first(&catalog, &options, 5000), table);
 	table->is_linked = true;
 	CU_ASSERT_PTR_NULL(plan_first(&catalog, &options, 5000));
