@@ -255,8 +255,9 @@ engine_log_state(const struct engine *engine, struct engine_log_state *out)
 	    .features = commit_features(engine->commit),
 	    .is_damaged = scheduler_has_damage(engine->scheduler),
 	    .space = disk_space_state(engine->space),
-	    .disk_floor_bytes = disk_space_floor(
-		engine->space, tree_memtable_bytes(engine->tree)),
+	    .disk_floor_bytes = disk_space_floor(engine->space,
+				    tree_memtable_bytes(engine->tree)) +
+		disk_space_throttle_level(engine->space),
 	};
 }
 

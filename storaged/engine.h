@@ -89,7 +89,8 @@ struct engine_log_state {
 	uint32_t features; /* that the store has used */
 	bool is_damaged; /* tables are, as far as it is known */
 	enum space_state space;
-	uint64_t disk_floor_bytes; /* with less free, writes are refused */
+	uint64_t
+	    disk_floor_bytes; /* with less free, writes wait or are refused */
 };
 
 void engine_log_state(const struct engine *engine, struct engine_log_state *);

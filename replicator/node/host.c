@@ -20,6 +20,9 @@
 /* Heartbeats and votes are smaller. */
 #define SMALL_FRAME_BYTES 65536
 
+/* Frames up to this size are too small to fill a disk quickly. */
+#define TINY_FRAME_BYTES 4096
+
 #define WARN_INTERVAL_MS 10000
 
 /* For so long after its last question a node is taken to wait for more. */
@@ -569,6 +572,22 @@ has_room(const struct replicator *replicator)
 	    replicator->options.waiting_bytes_max;
 }
 
+/*
+ * The store slows down when its disk runs short, and the log must not run ahead
+ * of it. Stored but uncommitted entries do not count: their commit may need more.
+ */
+static bool
+is_store_far_behind(const struct replicator *replicator)
+{
+	const struct entry_log *log = replicator->log;
+	uint64_t limit = replicator->options.unapplied_bytes_max;
+	uint64_t unapplied = u64_excess(
+	    entry_log_bytes_behind(log, replicator->handed_index),
+	    entry_log_bytes_behind(log, core_commit_index(replicator->core)));
+
+	return limit > 0 && unapplied + entry_log_waiting_bytes(log) > limit;
+}
+
 enum status
 host_receive(struct replicator *replicator, uint64_t from, struct slice frame,
     struct error *err)
@@ -584,7 +603,8 @@ host_receive(struct replicator *replicator, uint64_t from, struct slice frame,
 		return STATUS_OK;
 	}
 	/* As if it had been lost on the way: it comes again. */
-	if (frame.size > SMALL_FRAME_BYTES && !has_room(replicator))
+	if ((frame.size > SMALL_FRAME_BYTES && !has_room(replicator)) ||
+	    (frame.size > TINY_FRAME_BYTES && is_store_far_behind(replicator)))
 		return STATUS_OK;
 	if (core_receive(replicator->core, replicator_now_ms(replicator), from,
 		frame, &rejected, err) != STATUS_OK)

@@ -122,6 +122,7 @@ struct replicator_options {
 	 */
 	uint64_t log_bytes_min;
 	uint64_t log_bytes_max;
+	uint64_t unapplied_bytes_max; /* of a follower's log; 0: no limit */
 	size_t held_bytes_max; /* of the newest entries, in memory */
 	size_t pending_bytes_max; /* of submissions that are not answered */
 	size_t waiting_bytes_max; /* for the disk, before no more is taken */

@@ -405,6 +405,7 @@ start_node(struct service *service, uint64_t applied_index, struct error *err)
 		number_or(service, "log_bytes_min", LOG_BYTES_MIN), 16),
 	    .log_bytes_max = directory_share(service->disk_bytes,
 		number_or(service, "log_bytes_max", LOG_BYTES_MAX), 8),
+	    .unapplied_bytes_max = service->disk_bytes / 32,
 	    .submit_timeout_ms = timeout_ms,
 	    .read_timeout_ms = timeout_ms,
 	    .lease_page = service->lease_page,

@@ -283,7 +283,8 @@ is_disk_short(const struct fetcher *fetcher)
 	struct replicator_status status;
 
 	replicator_status(fetcher->parts.replicator, &status);
-	return status.hello->space != SPACE_OK;
+	return status.hello->space != SPACE_OK ||
+	    !fetcher_files_has_room(&fetcher->work);
 }
 
 static void

@@ -164,7 +164,8 @@ check_space(
 	struct directory_space space;
 	uint64_t spare_bytes;
 
-	if (directory_space(work->fs, work->folder, &space, err) != STATUS_OK)
+	if (directory_space(work->fs, work->data_directory, &space, err) !=
+	    STATUS_OK)
 		return err->code;
 	spare_bytes = u64_excess(space.free_bytes, work->disk_floor_bytes);
 	return missing_bytes < spare_bytes
@@ -173,6 +174,14 @@ check_space(
 		  "the snapshot needs %" PRIu64 " more bytes, but only %" PRIu64
 		  " are available: " FETCHER_SPACE_ADVICE,
 		  missing_bytes, spare_bytes);
+}
+
+bool
+fetcher_files_has_room(const struct fetcher_files *work)
+{
+	struct error err;
+
+	return check_space(work, 0, &err) != STATUS_NO_SPACE;
 }
 
 static uint64_t

@@ -65,4 +65,7 @@ void fetcher_run_seal(struct executor_job *job);
 /* Removes the folder, and a damaged store for which the copy was made. */
 void fetcher_run_clear(struct executor_job *job);
 
+/* Whether the store can spare any disk space. This is not a job. */
+bool fetcher_files_has_room(const struct fetcher_files *work);
+
 #endif

@@ -398,8 +398,10 @@ compaction_needs_rest(const struct disk_space *space,
 	    space->output_bytes + demand->owed_bytes);
 	bool has_backlog =
 	    space->is_for_compaction && now_ms >= space->spare_ms + BACKLOG_MS;
+	bool has_work = demand->flushes ||
+	    (!space->is_settled && space->failure_count < FAILURES_MAX);
 
-	return !space->is_settled && space->failure_count < FAILURES_MAX &&
+	return has_work &&
 	    left_bytes(space) + temporary < demand->owed_bytes +
 		space_compaction_level(&space->limits, has_backlog);
 }
@@ -515,6 +517,12 @@ disk_space_throttle_below(
     struct disk_space *space, uint64_t headroom_bytes, uint64_t now_ms)
 {
 	write_throttle_update(&space->throttle, headroom_bytes, now_ms);
+}
+
+uint64_t
+disk_space_throttle_level(const struct disk_space *space)
+{
+	return space->throttle.needed_bytes;
 }
 
 enum status

@@ -36,6 +36,7 @@ struct disk_demand {
 	uint64_t owed_bytes; /* for what memtables hold */
 	uint64_t table_bytes; /* that it has already */
 	uint64_t needed_bytes; /* free ones, without which jobs would fail */
+	bool flushes; /* a memtable is frozen */
 	bool compacts; /* a compaction may hold some for a while */
 	uint64_t reclaimed_sequence; /* as in struct compactor */
 };
@@ -68,6 +69,7 @@ disk_space_admit(struct disk_space *space, const struct batch *batch,
 /* Slows writers below this lasting headroom (write_throttle.h). 0: never. */
 void disk_space_throttle_below(
     struct disk_space *space, uint64_t headroom_bytes, uint64_t now_ms);
+uint64_t disk_space_throttle_level(const struct disk_space *space);
 
 /* BUSY if the next write must wait for that reason. */
 enum status disk_space_check_throttle(

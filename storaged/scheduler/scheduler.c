@@ -440,6 +440,7 @@ scheduler_check_space(struct scheduler *scheduler, uint64_t now_ms)
 	    .owed_bytes = tree_memtable_bytes(scheduler->tree),
 	    .table_bytes = catalog_bytes(tree_catalog(scheduler->tree)),
 	    .needed_bytes = needed_bytes(scheduler),
+	    .flushes = tree_frozen_count(scheduler->tree) > 0,
 	    .compacts = scheduler->compactor.merging.rewrite.task.running ||
 		scheduler->compactor.gathering.rewrite.task.running,
 	    .reclaimed_sequence = scheduler->compactor.reclaimed_sequence,
