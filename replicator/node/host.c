@@ -574,7 +574,7 @@ has_room(const struct replicator *replicator)
 
 /*
  * The store slows down when its disk runs short, and the log must not run ahead
- * of it. Stored but uncommitted entries do not count: their commit may need more.
+ * of it. Stored but uncommitted entries do not count: a commit may need more.
  */
 static bool
 is_store_far_behind(const struct replicator *replicator)

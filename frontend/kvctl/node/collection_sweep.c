@@ -126,7 +126,7 @@ collection_sweep(const struct kvctl *kvctl, struct error *err)
 	options.goes_by_store_clock =
 	    !json_is_true(json_object_get(store, "standalone"));
 	if (status == STATUS_OK) {
-		/* Without a quorum, the sweep uses what this node has applied. */
+		/* Without a quorum, the local state must do. */
 		(void)!sink_pass_read_barrier(kvctl, err);
 		status = sweep_store(&sweep, &options, err);
 	}
