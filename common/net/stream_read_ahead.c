@@ -21,6 +21,9 @@
 /* A handover passes this much as ordinary input, which needs no descriptor. */
 #define INLINE_BYTES_MAX (1U << 20)
 
+/* One look for the peer's end receives at most this much. */
+#define SEEK_BYTES_MAX (4U << 20)
+
 uint64_t
 stream_stall_ms(uint64_t timeout_ms)
 {
@@ -159,10 +162,24 @@ spool_bytes(struct stream *stream, struct slice bytes)
 	return is_spooled;
 }
 
+/* Bytes leave the socket only once the spool has them. */
+static bool
+move_peeked_bytes(struct stream *stream, size_t size)
+{
+	struct net *net = stream->net;
+
+	if (!spool_bytes(stream, slice_of(net->read_bytes, size)))
+		return false;
+	if (recv(stream->fd, net->read_bytes, size, 0) != (ssize_t)size)
+		stream_end(stream, STREAM_END_PEER);
+	net->received_bytes += size;
+	stream->active_ms = loop_now_ms(net->loop);
+	return true;
+}
+
 /*
- * Returns false if nothing more can be received now. Bytes leave the socket
- * only once the spool has them. Dropped bytes are not activity, so a peer that
- * sends for ever and never reads is still disconnected.
+ * Returns false if nothing more can be received now. Dropped bytes are not
+ * activity, so a peer that sends for ever and never reads is disconnected.
  */
 static bool
 receive_bytes(struct stream *stream)
@@ -177,17 +194,12 @@ receive_bytes(struct stream *stream)
 		stream_end(stream, STREAM_END_PEER);
 	if (got <= 0 || drops)
 		return got > 0;
-	if (!spool_bytes(stream, slice_of(net->read_bytes, (size_t)got))) {
-		stream->ahead.is_cut = got >= FULL_SOCKET_BYTES_MIN &&
-		    now_ms - stream->ahead.progress_ms >=
-			stream_stall_ms(net->options.stall_ms);
-		return stream->ahead.is_cut;
-	}
-	if (recv(stream->fd, net->read_bytes, (size_t)got, 0) != got)
-		stream_end(stream, STREAM_END_PEER);
-	net->received_bytes += (uint64_t)got;
-	stream->active_ms = now_ms;
-	return true;
+	if (move_peeked_bytes(stream, (size_t)got))
+		return true;
+	stream->ahead.is_cut = got >= FULL_SOCKET_BYTES_MIN &&
+	    now_ms - stream->ahead.progress_ms >=
+		stream_stall_ms(net->options.stall_ms);
+	return stream->ahead.is_cut;
 }
 
 void
@@ -195,6 +207,34 @@ read_ahead_receive(struct stream *stream)
 {
 	if (!is_stuck(stream) || !receive_bytes(stream))
 		set_receiving(stream, false);
+}
+
+static bool
+may_hide_end(const struct stream *stream)
+{
+	return stream->state == STREAM_OPEN && stream->is_paused &&
+	    !stream->ahead.is_cut && stream->handlers->may_read_ahead != NULL &&
+	    (stream->is_unwatched || stream->ahead.bytes != NULL);
+}
+
+bool
+stream_seek_peer_end(struct stream *stream)
+{
+	size_t size = 0;
+
+	while (size < SEEK_BYTES_MAX && may_hide_end(stream)) {
+		ssize_t got = recv(stream->fd, stream->net->read_bytes,
+		    NET_READ_BYTES, MSG_PEEK);
+
+		if (got < 0 && errno != EAGAIN && errno != EINTR)
+			stream_end(stream, STREAM_END_PEER);
+		/* A few bytes hide nothing, and need no room in the spool. */
+		if (got < FULL_SOCKET_BYTES_MIN ||
+		    !move_peeked_bytes(stream, (size_t)got))
+			break;
+		size += (size_t)got;
+	}
+	return stream_peer_has_ended(stream);
 }
 
 /* Passing the bytes on */

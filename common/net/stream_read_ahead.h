@@ -26,6 +26,13 @@ struct stream;
 /* Returns the silence after which a peer that delays something is stalled. */
 uint64_t stream_stall_ms(uint64_t timeout_ms);
 
+/*
+ * Like stream_peer_has_ended(), for an owner that polls during a long pause.
+ * The end may be behind more requests than the socket holds, so this moves some
+ * of them to the spool. It never cuts the input. Not from inside on_data.
+ */
+bool stream_seek_peer_end(struct stream *stream);
+
 bool stream_input_is_cut(const struct stream *stream);
 
 /* Returns true if a handover must call stream_code_read_ahead(). */

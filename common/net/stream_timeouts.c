@@ -4,6 +4,7 @@
 
 #include "common/base/sync_point.h"
 #include "common/net/net_private.h"
+#include "common/net/stream_read_ahead.h"
 
 void
 stream_mark_rest(struct stream *stream, uint64_t now_ms)
@@ -43,7 +44,7 @@ stream_sweep(struct stream *stream, uint64_t now_ms)
 	if (stream->ends_with_peer &&
 	    (stream->is_unwatched || stream->ahead.is_observed ||
 		read_ahead_replaces_socket(stream)) &&
-	    stream_peer_has_ended(stream)) {
+	    stream_seek_peer_end(stream)) {
 		stream_end(stream, STREAM_END_PEER);
 		return;
 	}

@@ -14,6 +14,7 @@
 #include "common/loop/loop.h"
 #include "common/net/spool_file.h"
 #include "common/net/stream.h"
+#include "common/net/stream_read_ahead.h"
 #include "common/worker/settings.h"
 #include "frontend/core/bridge_port.h"
 #include "frontend/core/session/session.h"
@@ -425,12 +426,12 @@ static void
 pass_on_client_end(struct bridge_link *link)
 {
 	const struct bridge_exchange *exchange = link->exchange;
-	const struct stream *client = exchange->session->stream;
+	struct stream *client = exchange->session->stream;
 
 	if (link->is_half_closed ||
 	    link->sent_bytes < buffer_size(&exchange->request) ||
 	    (client != NULL && !session_stop_is_final(exchange->session) &&
-		!stream_peer_has_ended(client)))
+		!stream_seek_peer_end(client)))
 		return;
 	link->is_half_closed = true;
 	(void)shutdown(link->fd, SHUT_WR);

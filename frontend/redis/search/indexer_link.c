@@ -14,6 +14,7 @@
 #include "common/codec/decimal.h"
 #include "common/ipc/ipc_client.h"
 #include "common/loop/loop.h"
+#include "common/net/stream_read_ahead.h"
 #include "common/os/path.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/session.h"
@@ -92,8 +93,7 @@ struct indexer_query {
 	uint64_t timeout_ms;
 	uint64_t pause_ms;
 	bool was_sent;
-	bool
-	    is_displaced; /* from an express connection; it needs another kind */
+	bool is_displaced; /* it may use no express connection */
 	bool is_unanswered; /* the indexer was down or silent for too long */
 	uint64_t lost_incarnation; /* the indexer that died with it; or 0 */
 	struct indexer_result result;
@@ -497,7 +497,7 @@ is_connection_ending(const struct indexer_query *query)
 	return query->requests.all[0].verb != SEARCH_DOCUMENTS &&
 	    waited_ms(query) >= HALF_CLOSE_MS &&
 	    (session->stream == NULL || session_stop_is_final(session) ||
-		stream_peer_has_ended(session->stream));
+		stream_seek_peer_end(session->stream));
 }
 
 static void
