@@ -36,7 +36,7 @@ struct engine_options {
 	/* 2 memtables, from 4 MiB to 64, or, synced always, to 8. */
 	uint64_t journal_segment_bytes;
 	uint64_t journal_kept_bytes_max; /* as journal.h has it */
-	uint64_t manifest_bytes_min; /* 1 MiB; a shorter one is not renewed */
+	uint64_t manifest_bytes_min; /* 256 KiB; a shorter one is kept */
 	size_t block_bytes; /* as table_builder.h has it */
 	size_t cache_bytes; /* 32 MiB of decompressed blocks */
 	/* The feed of recent changes; smaller if memory is scarce. */

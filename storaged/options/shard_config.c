@@ -71,7 +71,7 @@ fill_defaults(struct engine_options *options)
 	options->journal_segment_bytes -=
 	    options->journal_segment_bytes % JOURNAL_SEGMENT_UNIT;
 	if (options->manifest_bytes_min == 0)
-		options->manifest_bytes_min = MIB;
+		options->manifest_bytes_min = MIB / 4;
 	if (options->cache_bytes == 0)
 		options->cache_bytes = 32 * MIB;
 	if (options->scrub_interval_ms == 0)
