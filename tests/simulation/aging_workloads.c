@@ -98,10 +98,17 @@ format_key(
 }
 
 static uint32_t
-draw_size(const struct workload *workload, struct rng *rng)
+draw_size(struct workload *workload, uint32_t old_size, struct rng *rng)
 {
-	if (workload->kind == WORKLOAD_SHRINKING)
-		return rng_below(rng, 18) == 0 ? HUGE_BYTES : TINY_BYTES;
+	if (workload->kind == WORKLOAD_SHRINKING) {
+		workload->huge_count -= old_size == HUGE_BYTES;
+		/* Chance must not take the data above its capacity. */
+		if (rng_below(rng, 18) != 0 ||
+		    workload->huge_count > workload->capacity / 16)
+			return TINY_BYTES;
+		workload->huge_count++;
+		return HUGE_BYTES;
+	}
 	return workload->value_bytes / 2 +
 	    (uint32_t)rng_below(rng, workload->value_bytes);
 }
@@ -116,7 +123,7 @@ add_put(struct workload *workload, struct aging_world *world, uint64_t number)
 	    .op = COMMAND_PUT, .key = format_key(workload, number, key)};
 
 	value->offset = (uint32_t)rng_below(&world->rng, NOISE_BYTES);
-	value->size = draw_size(workload, &world->rng);
+	value->size = draw_size(workload, value->size, &world->rng);
 	put.value = slice_of(noise + value->offset, value->size);
 	if (workload->ttl_ms > 0) {
 		value->deadline_ms = world->clock.now_ms + 1 +

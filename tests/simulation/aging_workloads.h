@@ -32,6 +32,7 @@ struct workload {
 	uint64_t capacity; /* in keys or elements */
 	uint64_t head; /* the numbers from head to tail are in use */
 	uint64_t tail;
+	uint64_t huge_count; /* of its values */
 	struct workload_value *values; /* by number, modulo the capacity */
 };
 
