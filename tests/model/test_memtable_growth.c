@@ -274,7 +274,7 @@ memtables_do_not_grow_where_others_took_the_space(void)
 	const uint64_t left_bytes[] = {16 * GROWN_BYTES, 2 * GROWN_BYTES};
 
 	for (size_t i = 0; i < 2; i++) {
-		/* A larger disk has larger tables, and would slow the writer. */
+		/* Larger tables would make the writer wait for room. */
 		set_up(directories[i], DISK_BYTES / 4);
 		small_disk_set_foreign(
 		    disk, small_disk_free_bytes(disk) - left_bytes[i]);
