@@ -7,7 +7,7 @@
  * writes, or has many. Leveled below: a level is due when it is over its size,
  * each level ten times the one above. When none is, a table of
  * which much has expired or been deleted is rewritten, so that space comes
- * back also when nobody writes (reclaim.h). Last come tables of an older
+ * back even without writes (reclaim.h). The last choice is a table of an older
  * format than the store writes. plan.h adds the other kinds of compaction.
  *
  * A table that cannot be read is in no rewrite: it sinks below what has to
