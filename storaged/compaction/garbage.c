@@ -203,6 +203,18 @@ garbage_pick_purge(const struct catalog *catalog,
 	return pick.kind == PICK_NOTHING ? pick_purge(catalog, best) : pick;
 }
 
+bool
+garbage_is_kept_by_links(
+    const struct catalog *catalog, const struct pick_options *options)
+{
+	struct pick_options copying = *options;
+
+	copying.keeps_linked = false;
+	return garbage_total(catalog, &copying).purgeable_bytes >
+	    garbage_total(catalog, options).purgeable_bytes +
+	    catalog_bytes(catalog) / GAIN_DIVISOR_MAX;
+}
+
 struct pick
 garbage_pick_tombstones(
     const struct catalog *catalog, const struct pick_options *options)

@@ -42,6 +42,10 @@ uint64_t garbage_counted_bytes(
 struct pick garbage_pick_purge(const struct catalog *catalog,
     const struct pick_options *options, struct pick_budget *budget);
 
+/* Returns true if options->keeps_linked leaves much garbage in place. */
+bool garbage_is_kept_by_links(
+    const struct catalog *catalog, const struct pick_options *options);
+
 /* Returns the merge of the table with the most tombstones. It may not fit. */
 struct pick garbage_pick_tombstones(
     const struct catalog *catalog, const struct pick_options *options);

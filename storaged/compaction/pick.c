@@ -331,6 +331,26 @@ compaction_pick_garbage(const struct catalog *catalog,
 	return pick;
 }
 
+static bool
+has_linked_table(const struct level *level)
+{
+	for (size_t t = 0; t < level->count; t++) {
+		if (level->tables[t]->is_linked)
+			return true;
+	}
+	return false;
+}
+
+/* A quiet store merges early for faster scans, but does not copy for that. */
+static bool
+merges_early(const struct catalog *catalog, const struct pick_options *options)
+{
+	return options->quiet &&
+	    !(options->keeps_linked &&
+		(has_linked_table(&catalog->levels[0]) ||
+		    has_linked_table(&catalog->levels[1])));
+}
+
 /*
  * How many times over level 0 is due. All of it is merged with all it touches
  * below, and a run more costs a lookup only a line of its point index. So while
@@ -342,10 +362,11 @@ level0_score(const struct catalog *catalog, const struct pick_options *options)
 {
 	const struct level *level = &catalog->levels[0];
 	uint64_t below = catalog->levels[1].bytes;
-	size_t trigger = options->quiet ? options->level0_count_quiet
-					: options->level0_count_trigger;
+	bool is_early = merges_early(catalog, options);
+	size_t trigger = is_early ? options->level0_count_quiet
+				  : options->level0_count_trigger;
 	uint64_t weight =
-	    options->quiet ? below / LEVEL0_QUIET_DIVISOR : below + below / 2;
+	    is_early ? below / LEVEL0_QUIET_DIVISOR : below + below / 2;
 
 	if (level->count < options->level0_count_due &&
 	    (level->count < trigger || level->bytes < weight))
@@ -488,8 +509,9 @@ compaction_pick_small(
 {
 	const struct level *level = &catalog->levels[0];
 	struct pick pick = {.kind = PICK_REWRITE};
-	size_t trigger = options->quiet ? options->level0_count_quiet
-					: options->level0_count_trigger;
+	size_t trigger = merges_early(catalog, options)
+	    ? options->level0_count_quiet
+	    : options->level0_count_trigger;
 	bool overlap = false;
 
 	for (size_t t = 0; t < level->count; t++) {

@@ -304,10 +304,13 @@ end_request_if_done(struct compactor *compactor)
 		return;
 	/* Merged tables have no estimate. New writes must not prolong this. */
 	if (survey->is_outdated && survey->flushed_bytes == 0 &&
-	    survey->task.status == STATUS_OK)
+	    survey->task.status == STATUS_OK) {
 		compactor->is_survey_requested = true;
-	else
-		compactor->options.is_thorough = false;
+		return;
+	}
+	compactor->options.is_thorough = false;
+	compactor->has_left_linked_garbage = garbage_is_kept_by_links(
+	    catalog_of(compactor), &compactor->options);
 }
 
 static enum status

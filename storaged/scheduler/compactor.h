@@ -32,6 +32,7 @@ struct compactor {
 	/* Of `kvctl compact`, while options.is_thorough is set: */
 	uint64_t requested_sequence;
 	bool is_survey_requested;
+	bool has_left_linked_garbage; /* the outcome of the last request */
 };
 
 /* Borrows all. */

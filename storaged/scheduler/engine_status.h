@@ -28,6 +28,7 @@ struct engine_status {
 	} levels[ENGINE_LEVEL_COUNT];
 	uint64_t compaction_debt_bytes;
 	uint64_t compaction_lacks_bytes; /* of disk space, for its next step */
+	bool has_left_linked_garbage; /* after the last `kvctl compact` */
 	uint64_t expired_bytes; /* in tables, at least */
 	uint64_t reclaim_lag_ms; /* since the first deadline of those */
 	uint64_t disk_free_bytes;

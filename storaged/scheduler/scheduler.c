@@ -766,6 +766,8 @@ scheduler_status(const struct scheduler *scheduler, struct engine_status *out)
 	    .compaction_debt_bytes =
 		compaction_debt_bytes(catalog, &scheduler->compactor.options),
 	    .compaction_lacks_bytes = scheduler->compactor.lacking_bytes,
+	    .has_left_linked_garbage =
+		scheduler->compactor.has_left_linked_garbage,
 	    .expired_bytes = scheduler->expired_bytes,
 	    .reclaim_lag_ms = scheduler->reclaim_lag_ms,
 	    .disk_free_bytes = disk_space_free_bytes(scheduler->space),

@@ -254,6 +254,11 @@ answer_waiting(struct service *service, const struct waiting *waiting)
 		    "the disk has no room to compact all tables; free at least "
 		    "%" PRIu64 " bytes, and try again",
 		    status.compaction_lacks_bytes);
+	else if (waiting->settled && status.has_left_linked_garbage)
+		error_set(&outcome, STATUS_NO_SPACE,
+		    "a checkpoint or backup shares tables by hard links, and "
+		    "the "
+		    "disk has no room to copy them; remove it, and try again");
 	reply_error(waiting->request, &outcome);
 	return true;
 }

@@ -98,8 +98,30 @@ a_table_with_another_link_is_not_purged_while_space_is_low(void)
 	add(&catalog, 1, 0, "a", "z");
 	options.is_space_low = options.keeps_linked = true;
 	CU_ASSERT_PTR_EQUAL(plan_first(&catalog, &options, 5000), table);
+	CU_ASSERT_FALSE(garbage_is_kept_by_links(&catalog, &options));
 	table->is_linked = true;
 	CU_ASSERT_PTR_NULL(plan_first(&catalog, &options, 5000));
+	CU_ASSERT_TRUE(garbage_is_kept_by_links(&catalog, &options));
+	catalog_deinit(&catalog);
+}
+
+static void
+only_writes_make_level0_copy_linked_tables(void)
+{
+	struct pick_options options = roomy;
+	struct catalog catalog = {0};
+
+	add(&catalog, 1, 0, "a", "z")->is_linked = true;
+	for (size_t i = 0; i < options.level0_count_quiet; i++)
+		add(&catalog, 0, 0, "a", "z");
+	options.level0_count_due = 16;
+	options.quiet = true;
+	CU_ASSERT_PTR_NOT_NULL(plan_first(&catalog, &options, 50000));
+	options.keeps_linked = true;
+	CU_ASSERT_PTR_NULL(plan_first(&catalog, &options, 50000));
+	while (catalog.levels[0].count < options.level0_count_trigger)
+		add(&catalog, 0, 0, "a", "z");
+	CU_ASSERT_PTR_NOT_NULL(plan_first(&catalog, &options, 50000));
 	catalog_deinit(&catalog);
 }
 
@@ -133,6 +155,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(the_limit_of_garbage_follows_the_load_and_the_room),
 	    SUITE_CASE(
 		a_table_with_another_link_is_not_purged_while_space_is_low),
+	    SUITE_CASE(only_writes_make_level0_copy_linked_tables),
 	    SUITE_CASE(tombstones_are_merged_down_unless_a_move_keeps_them),
 	};
 
