@@ -209,8 +209,7 @@ engine_is_new(const struct engine *engine)
 	struct buffer key = {0};
 	struct error ignored;
 	bool is_new = commit_features(engine->commit) == 0 &&
-	    store_has(engine->config.options.data_directory,
-		STORE_CREATED_0_6_NAME) &&
+	    engine_has_mark(engine, STORE_CREATED_0_6_NAME) &&
 	    tree_find_from(engine->tree, &(struct key_range){0},
 		commit_point(engine->commit)->sequence, 0, &key,
 		&ignored) == STATUS_OK &&
@@ -221,10 +220,9 @@ engine_is_new(const struct engine *engine)
 }
 
 bool
-engine_is_created_since_0_7(const struct engine *engine)
+engine_has_mark(const struct engine *engine, const char *name)
 {
-	return store_has(
-	    engine->config.options.data_directory, STORE_CREATED_0_7_NAME);
+	return store_has(engine->config.options.data_directory, name);
 }
 
 uint64_t

@@ -104,8 +104,8 @@ uint64_t engine_sequence(const struct engine *engine);
  */
 bool engine_is_new(const struct engine *engine);
 
-/* Returns true if 0.7.0 or later has created the store. */
-bool engine_is_created_since_0_7(const struct engine *engine);
+/* Returns true if the data directory has that file of store_layout.h. */
+bool engine_has_mark(const struct engine *engine, const char *name);
 
 /*
  * Does what is due: takes in finished flushes and compactions and begins new

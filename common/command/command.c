@@ -276,6 +276,14 @@ command_enable_apply_v4(void)
 	    .key = slice_of_string(APPLY_V4_KEY)};
 }
 
+struct command
+command_enable_apply_v5(void)
+{
+	return (struct command){.op = COMMAND_OVERWRITE,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string(APPLY_V5_KEY)};
+}
+
 static bool
 is_same_switch(const struct command *command, struct command enable)
 {
@@ -314,6 +322,9 @@ command_system_features(const struct command *command)
 	if (is_same_switch(command, command_enable_apply_v4()))
 		return FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_APPLY_V3 |
 		    FEATURE_APPLY_V4;
+	if (is_same_switch(command, command_enable_apply_v5()))
+		return FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_APPLY_V3 |
+		    FEATURE_APPLY_V4 | FEATURE_APPLY_V5;
 	if (command->op == COMMAND_SLOTS)
 		return slots_features(command);
 	return FEATURE_SPACES;

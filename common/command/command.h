@@ -184,6 +184,9 @@ struct command command_enable_apply_v3(void);
 /* Likewise for FEATURE_APPLY_V4, which includes FEATURE_APPLY_V3. */
 struct command command_enable_apply_v4(void);
 
+/* Likewise for FEATURE_APPLY_V5, which includes FEATURE_APPLY_V4. */
+struct command command_enable_apply_v5(void);
+
 /*
  * Returns true for the steps of a move that bring data into a store. Their
  * value begins with the format features of that data.

@@ -11,8 +11,10 @@ _Static_assert((FEATURES_FLOOR & ~FEATURES_PREVIOUS) == 0,
 enum apply_version
 format_floor_apply_version(uint32_t features)
 {
-	if ((features & FEATURE_APPLY_V4) != 0)
+	if ((features & FEATURE_APPLY_V5) != 0)
 		return APPLY_VERSION_NEWEST;
+	if ((features & FEATURE_APPLY_V4) != 0)
+		return APPLY_VERSION_0_7;
 	if ((features & FEATURE_APPLY_V3) != 0)
 		return APPLY_VERSION_0_6;
 	return (features & FEATURE_APPLY_V2) != 0 ? APPLY_VERSION_FLOOR
@@ -23,6 +25,8 @@ static struct command
 enable_rules(enum apply_version version)
 {
 	if (version == APPLY_VERSION_NEWEST)
+		return command_enable_apply_v5();
+	if (version == APPLY_VERSION_0_7)
 		return command_enable_apply_v4();
 	if (version == APPLY_VERSION_0_6)
 		return command_enable_apply_v3();
@@ -59,5 +63,6 @@ format_floor_has_command(const struct command *command)
 	    (slice_equal(command->key, command_enable_chunks().key) ||
 		slice_equal(command->key, command_enable_apply_v2().key) ||
 		slice_equal(command->key, command_enable_apply_v3().key) ||
-		slice_equal(command->key, command_enable_apply_v4().key));
+		slice_equal(command->key, command_enable_apply_v4().key) ||
+		slice_equal(command->key, command_enable_apply_v5().key));
 }

@@ -68,6 +68,7 @@
 #define APPLY_V2_KEY "apply-v2"
 #define APPLY_V3_KEY "apply-v3"
 #define APPLY_V4_KEY "apply-v4"
+#define APPLY_V5_KEY "apply-v5"
 /* A CHECK or a read only takes a position in a batch. */
 #define PLACEHOLDER_KEY "placeholder"
 /* A COLLECT deletes the entries of a large value: garbage_scan.h. */

@@ -2,6 +2,7 @@
 
 #include "common/command/batch.h"
 #include "common/os/random.h"
+#include "common/store/store_layout.h"
 #include "common/worker/reload_trial.h"
 #include "storaged/engine.h"
 
@@ -10,9 +11,12 @@ choose_version(const struct engine *engine)
 {
 	if (!engine_is_new(engine))
 		return APPLY_VERSION_FLOOR;
-	/* If a reload from 0.6.0 fails, that release must still open it. */
-	return engine_is_created_since_0_7(engine) ? APPLY_VERSION_NEWEST
-						   : APPLY_VERSION_0_6;
+	if (engine_has_mark(engine, STORE_CREATED_0_8_NAME))
+		return APPLY_VERSION_NEWEST;
+	/* The release that has created the store must still open it. */
+	return engine_has_mark(engine, STORE_CREATED_0_7_NAME)
+	    ? APPLY_VERSION_0_7
+	    : APPLY_VERSION_0_6;
 }
 
 struct store_floor

@@ -40,7 +40,8 @@ check_is_ours_or_empty(void *context, const char *name, struct error *err)
 {
 	static const char *const ours[] = {STORE_LOCK_NAME, "runtime",
 	    "runtime.new", "store.new", STORE_UNUSED_NAME, STORE_INSTANCE_NAME,
-	    STORE_CREATED_0_6_NAME, STORE_CREATED_0_7_NAME, "lost+found"};
+	    STORE_CREATED_0_6_NAME, STORE_CREATED_0_7_NAME,
+	    STORE_CREATED_0_8_NAME, "lost+found"};
 	const char *path = context;
 	char index[PATH_BYTES_MAX];
 
@@ -195,7 +196,9 @@ identity_create(struct data_directory *directory, struct error *err)
 	    store_mark_set(file_system_real(), directory->path,
 		STORE_CREATED_0_6_NAME, err) != STATUS_OK ||
 	    store_mark_set(file_system_real(), directory->path,
-		STORE_CREATED_0_7_NAME, err) != STATUS_OK)
+		STORE_CREATED_0_7_NAME, err) != STATUS_OK ||
+	    store_mark_set(file_system_real(), directory->path,
+		STORE_CREATED_0_8_NAME, err) != STATUS_OK)
 		return err->code;
 	random_fill(directory->store_id, sizeof(directory->store_id));
 	return store_identity_write(

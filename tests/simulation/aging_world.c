@@ -156,7 +156,7 @@ aging_world_open(struct aging_world *world,
     const struct aging_settings *settings, uint64_t seed)
 {
 	const struct command features[] = {command_enable_apply_v2(),
-	    command_enable_apply_v3(), command_enable_apply_v4()};
+	    command_enable_apply_v3(), command_enable_apply_v5()};
 	struct file_system *fs;
 
 	*world = (struct aging_world){

@@ -272,6 +272,10 @@ upgrade_apply(
 enum exit_code
 kvctl_upgrade_format(const struct kvctl *kvctl)
 {
+	static const char *const releases[APPLY_VERSION_NEWEST] = {
+	    [APPLY_VERSION_FLOOR] = "0.5.0",
+	    [APPLY_VERSION_0_6] = "0.6.0",
+	    [APPLY_VERSION_0_7] = "0.7.0"};
 	struct apply_versions versions;
 	struct error err;
 
@@ -289,6 +293,6 @@ kvctl_upgrade_format(const struct kvctl *kvctl)
 		return kvctl_say(EXIT_DONE,
 		    "note: the node runs %s, so it has only that release's "
 		    "format; upgrade the node, and run the command again",
-		    versions.newest == APPLY_VERSION_0_6 ? "0.6.0" : "0.5.0");
+		    releases[versions.newest]);
 	return EXIT_DONE;
 }

@@ -62,6 +62,22 @@ def make_upgraded_store(node, release=PREVIOUS):
     return node
 
 
+def start_upgraded_cluster(cluster):
+    """Replaces `cluster.start()`. The previous release forms the cluster. Then
+    the members change to their own programs, one at a time."""
+    wanted = [node.programs for node in cluster.nodes]
+    for node in cluster.nodes:
+        node.programs = programs_of(PREVIOUS)
+    cluster.start().wait_for_floor()
+    for node, programs in zip(cluster.nodes, wanted):
+        if programs != node.programs:
+            node.end_clean()
+            node.programs = programs
+            node.start()
+            cluster.wait_until_all_up()
+    return cluster
+
+
 def make_floor_store(node):
     """Call before the first start. The store gets only the rules of the floor,
     as if 0.5.0 had created it."""

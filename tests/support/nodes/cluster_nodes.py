@@ -125,6 +125,18 @@ class Cluster:
             capture_output=True, preexec_fn=node.prepare, timeout=4 * PATIENCE)
         return json.loads(done.stdout or "{}")
 
+    def wait_until_all_up(self) -> None:
+        """Returns when each running node has a leader that reaches them all."""
+        names = {self.names[self.nodes.index(node)] for node in self.running()}
+
+        def reaches_all(node: Node) -> bool:
+            status = self.status(node)
+            return status.get("role") == "leader" and names <= {
+                member["name"] for member in status["members"] if member["up"]}
+
+        for node in self.running():
+            node.wait_for(lambda node=node: reaches_all(node))
+
     def commit_index(self, node: Node) -> int:
         """Asks the node, because the metric may be older than the last write.
         A new leader first has to commit the entries of its predecessor."""

@@ -2,6 +2,7 @@
 
 #include "common/command/batch.h"
 #include "common/command/features.h"
+#include "common/command/format_floor.h"
 #include "common/types/elements.h"
 #include "tests/support/suite.h"
 
@@ -126,6 +127,17 @@ only_a_definition_of_version_2_needs_search_v2(void)
 	CU_ASSERT_EQUAL(features_of_put("index/i", "\2"), search);
 }
 
+static void
+the_previous_release_lacks_only_the_newest_rules(void)
+{
+	const struct command older = command_enable_apply_v4();
+	const struct command newest = command_enable_apply_v5();
+
+	CU_ASSERT_EQUAL(command_features(&older), 0x4901);
+	CU_ASSERT_EQUAL(command_features(&newest), 0x14901);
+	CU_ASSERT_EQUAL(FEATURES_KNOWN & ~FEATURES_PREVIOUS, FEATURE_APPLY_V5);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -135,6 +147,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_batch_with_an_unknown_feature_is_refused),
 	    SUITE_CASE(a_set_is_described_by_its_last_feature),
 	    SUITE_CASE(only_a_definition_of_version_2_needs_search_v2),
+	    SUITE_CASE(the_previous_release_lacks_only_the_newest_rules),
 	};
 
 	return suite_run("features", cases, SUITE_COUNT(cases), argc, argv);
