@@ -157,8 +157,19 @@ remove_secret(struct user *user, struct slice wanted, struct error *err)
 }
 
 static enum status
+check_room(const struct user *user, struct error *err)
+{
+	if (user->key_count + user->secret_count < USER_RULES_MAX)
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "a user has at most %u key patterns and secrets", USER_RULES_MAX);
+}
+
+static enum status
 add_hash(struct user *user, struct slice rule, struct error *err)
 {
+	if (check_room(user, err) != STATUS_OK)
+		return err->code;
 	if (!secret_is_text(rule))
 		return error_set(err, STATUS_INVALID,
 		    "The password hash must be exactly 64 characters and "
@@ -225,6 +236,8 @@ add_keys(struct user *user, struct slice rule, struct error *err)
 		    "Adding a pattern after the * pattern (or the 'allkeys' "
 		    "flag) is not valid and does not have any effect. Try "
 		    "'resetkeys' to start with an empty list of patterns");
+	if (check_room(user, err) != STATUS_OK)
+		return err->code;
 	user->keys =
 	    mem_resize(user->keys, (user->key_count + 1) * sizeof(*user->keys));
 	key = &user->keys[user->key_count++];
@@ -368,9 +381,8 @@ static const struct {
     {"clearselectors", ""},
 };
 
-/* Those that nothing can be wrong with. */
-static void
-apply_all(struct user *user, const char *rules)
+void
+user_apply_valid(struct user *user, const char *rules)
 {
 	struct slice rest = slice_of_string(rules);
 	struct slice rule;
@@ -385,7 +397,7 @@ user_create_default(void)
 {
 	struct user *user = user_create();
 
-	apply_all(user, "on nopass ~* &* +@all");
+	user_apply_valid(user, "on nopass ~* &* +@all");
 	return user;
 }
 
@@ -394,7 +406,7 @@ apply_alias(struct user *user, struct slice rule)
 {
 	for (size_t i = 0; i < sizeof(aliases) / sizeof(aliases[0]); i++)
 		if (slice_is_word(rule, aliases[i].word)) {
-			apply_all(user, aliases[i].rules);
+			user_apply_valid(user, aliases[i].rules);
 			return true;
 		}
 	return false;
@@ -432,10 +444,6 @@ user_apply(struct user *user, struct slice rule, struct error *err)
 	if (rule.size > USER_RULE_BYTES_MAX)
 		return error_set(err, STATUS_INVALID,
 		    "a rule has at most %u bytes", USER_RULE_BYTES_MAX);
-	if (user->key_count + user->secret_count >= USER_RULES_MAX)
-		return error_set(err, STATUS_INVALID,
-		    "a user has at most %u key patterns and secrets",
-		    USER_RULES_MAX);
 	if (apply_word(user, rule))
 		return STATUS_OK;
 	switch (rule.data[0]) {
@@ -475,7 +483,7 @@ add_pattern(struct buffer *out, const char *front, const struct key_rule *rule,
 }
 
 void
-user_describe_keys(const struct user *user, char end, struct buffer *out)
+user_describe_key(const struct key_rule *key, char end, struct buffer *out)
 {
 	static const char *const fronts[] = {
 	    [KEY_READ] = "%R~",
@@ -483,11 +491,16 @@ user_describe_keys(const struct user *user, char end, struct buffer *out)
 	    [KEY_READ | KEY_WRITE] = "~",
 	};
 
+	add_pattern(out, fronts[key->uses], key, end);
+}
+
+void
+user_describe_keys(const struct user *user, char end, struct buffer *out)
+{
 	if (user->has_all_keys)
 		buffer_printf(out, "~*%c", end);
 	for (size_t i = 0; i < user->key_count; i++)
-		add_pattern(
-		    out, fronts[user->keys[i].uses], &user->keys[i], end);
+		user_describe_key(&user->keys[i], end, out);
 	for (unsigned i = 0; i <= DATABASE_MAX && !user->has_all_databases; i++)
 		if (user_may_select(user, i))
 			buffer_printf(out, "db:%u%c", i, end);

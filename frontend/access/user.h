@@ -82,6 +82,9 @@ struct slice user_key(struct slice name, char memory[USER_KEY_BYTES_MAX]);
 enum status
 user_apply(struct user *user, struct slice rule, struct error *err) MUST_CHECK;
 
+/* Applies blank-separated rules that cannot fail, such as constants. */
+void user_apply_valid(struct user *user, const char *rules);
+
 /* Keeps a secret as secret.h writes it. */
 void user_add_secret(struct user *user, struct slice text);
 
@@ -95,10 +98,12 @@ void user_drop_secret(struct user *user, size_t at);
 void user_list_secrets(const struct user *user, struct buffer *out);
 
 /*
- * These append the user's rules, or only those on keys or channels, each
+ * These append the user's rules, one rule, or those on keys or channels, each
  * followed by `end`.
  */
 void user_describe(const struct user *user, char end, struct buffer *out);
+void
+user_describe_key(const struct key_rule *key, char end, struct buffer *out);
 void user_describe_keys(const struct user *user, char end, struct buffer *out);
 void
 user_describe_channels(const struct user *user, char end, struct buffer *out);

@@ -165,6 +165,36 @@ operates_on_this_host(const struct kvctl *kvctl)
 	    verb->run != kvctl_completion;
 }
 
+/*
+ * An empty value usually comes from an unset variable. For these options it
+ * would select all keys or clients, another node, no login or no TLS.
+ */
+static enum exit_code
+check_empty_values(const struct kvctl *kvctl)
+{
+	static const enum option options[] = {OPTION_PREFIX, OPTION_END,
+	    OPTION_CLIENT, OPTION_DATA_DIR, OPTION_USER, OPTION_SECRET_FILE,
+	    OPTION_TLS_AUTHORITY, OPTION_TLS_CERTIFICATE, OPTION_TLS_KEY};
+	const struct verb *verb = kvctl->verb;
+	/* The first three only print keys. delete has a message of its own. */
+	bool takes_all_keys = verb->run == kvctl_scan ||
+	    verb->run == kvctl_watch || verb->run == kvctl_db_dump ||
+	    verb->run == kvctl_delete;
+
+	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+		const char *value = kvctl->arguments->options[options[i]];
+		bool is_range =
+		    options[i] == OPTION_PREFIX || options[i] == OPTION_END;
+
+		if (value != NULL && value[0] == '\0' &&
+		    !(is_range && takes_all_keys))
+			return kvctl_say(EXIT_MISUSED,
+			    "%s is empty; give it a value, or omit the option",
+			    option_name(options[i]));
+	}
+	return EXIT_DONE;
+}
+
 static enum exit_code
 check_options(const struct kvctl *kvctl)
 {
@@ -271,6 +301,8 @@ run(struct arguments *arguments)
 		arguments->options[OPTION_PREFIX] = kvctl.words[0];
 	}
 	code = check_options(&kvctl);
+	if (code == EXIT_DONE)
+		code = check_empty_values(&kvctl);
 	if (code != EXIT_DONE)
 		return code;
 	if (kvctl.word_count < verb->words_min ||

@@ -18,6 +18,7 @@
 #include "frontend/access/secret.h"
 #include "frontend/access/user.h"
 #include "frontend/access/user_change.h"
+#include "frontend/access/user_options.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/output.h"
@@ -34,36 +35,16 @@
 /* With less memory of its own, kvctl hashes at the small cost. */
 #define STANDARD_HASH_LIMIT_MIN (UINT64_C(256) << 20)
 
-/*
- * The default permissions, which exclude user management. A user that is
- * limited to some keys can neither observe nor hinder other users.
- */
-#define RULES_ALL "+@all -acl +acl|whoami +acl|cat +acl|genpass +acl|help"
-#define RULES_READ_DATA                                                   \
-	"+@all -@write -@admin +config|get +role +lastsave +client|list " \
-	"+module|list +slowlog -slowlog|reset +latency -latency|reset"
-#define RULES_READ_ONLY \
-	RULES_READ_DATA " -script|flush -script|kill -function|kill"
-static const struct {
-	const char *of_all_keys;
-	const char *of_some;
-} standards[] = {
-    {RULES_ALL, "+@all -@admin +config|get"},
-    {RULES_READ_ONLY, "+@all -@write -@admin +config|get"},
-    /* The read-only users of releases before 0.5.0. */
-    {RULES_READ_DATA, "+@all -@write -@admin +config|get"},
-};
-
 /* "2026-12-31" */
 #define DAY_BYTES 16
 
 /* A requested change to a user. */
 struct change {
 	struct slice name;
-	bool is_new;
+	struct user_options options;
 	bool is_revocation; /* each shard applies it to its own entry */
 	struct buffer rules; /* made by sized_append(); with passwords */
-	bool gives_back; /* all keys, or all databases */
+	size_t given_bytes; /* of `rules`, before the passwords */
 	struct secret_limits limits;
 };
 
@@ -81,51 +62,17 @@ add_rules(struct buffer *rules, const char *words)
 }
 
 static void
-add_prefix(struct change *change, struct slice prefix)
-{
-	struct buffer rule = {0};
-
-	buffer_append_byte(&rule, '~');
-	buffer_append_slice(&rule, prefix);
-	buffer_append_byte(&rule, '*');
-	sized_append(&change->rules, buffer_slice(&rule));
-	buffer_deinit(&rule);
-}
-
-/* The options, and what a new user may do if nothing is said. */
-static void
-add_options(const struct kvctl *kvctl, struct change *change)
+take_options(const struct kvctl *kvctl, struct user_options *options)
 {
 	const struct arguments *arguments = kvctl->arguments;
-	bool is_read_only = arguments_has(arguments, OPTION_READ_ONLY);
-	bool has_prefix = arguments_has(arguments, OPTION_PREFIX);
-	bool is_standard = change->is_new && kvctl->word_count == 1;
-	char rule[16];
 
-	if (change->is_new)
-		add_rules(&change->rules, "on");
-	if (is_read_only)
-		add_rules(&change->rules, "-@all " RULES_READ_ONLY);
-	else if (arguments_has(arguments, OPTION_NO_READ_ONLY))
-		add_rules(&change->rules, "-@all " RULES_ALL);
-	else if (is_standard)
-		add_rules(&change->rules, RULES_ALL);
-	if (has_prefix && !change->is_new)
-		add_rules(&change->rules, "resetkeys");
-	if (has_prefix)
-		add_prefix(change, buffer_slice(&kvctl->keys.prefix));
-	else if (is_standard)
-		add_rules(&change->rules, is_read_only ? "~*" : "~* &*");
-	if (arguments_has(arguments, OPTION_DB)) {
-		snprintf(rule, sizeof(rule), "db:%u", kvctl->database);
-		add_rules(&change->rules, rule);
-	}
-	if (arguments_has(arguments, OPTION_NO_PREFIX))
-		add_rules(&change->rules, "~*");
-	if (arguments_has(arguments, OPTION_NO_DB))
-		add_rules(&change->rules, "alldbs");
-	change->gives_back = arguments_has(arguments, OPTION_NO_PREFIX) ||
-	    arguments_has(arguments, OPTION_NO_DB);
+	options->allows_writes = arguments_has(arguments, OPTION_NO_READ_ONLY);
+	options->allows_all_keys = arguments_has(arguments, OPTION_NO_PREFIX);
+	options->allows_all_databases = arguments_has(arguments, OPTION_NO_DB);
+	options->is_read_only = arguments_has(arguments, OPTION_READ_ONLY);
+	options->has_database = arguments_has(arguments, OPTION_DB);
+	options->database = kvctl->database;
+	options->prefix = buffer_slice(&kvctl->keys.prefix);
 }
 
 static enum exit_code
@@ -174,14 +121,17 @@ take_change(const struct kvctl *kvctl, struct change *change)
 		    "colons or control characters");
 	if (check_opposites(kvctl) != EXIT_DONE)
 		return EXIT_MISUSED;
-	add_options(kvctl, change);
+	take_options(kvctl, &change->options);
 	for (size_t i = 1; i < kvctl->word_count; i++) {
+		if (kvctl->words[i][0] == '\0')
+			return kvctl_say(EXIT_MISUSED, "a rule is empty");
 		if (strchr("<>", kvctl->words[i][0]) != NULL)
 			return kvctl_say(EXIT_MISUSED,
 			    "do not pass a password as an argument; use "
 			    "--password-file FILE, or - to be prompted");
 		add_rules(&change->rules, kvctl->words[i]);
 	}
+	change->given_bytes = buffer_size(&change->rules);
 	return file == NULL ? EXIT_DONE : take_password(file, change);
 }
 
@@ -215,29 +165,13 @@ static enum status
 apply(const struct change *change, const struct user *known, struct user *user,
     struct error *err)
 {
-	struct buffer rules = {0};
-	enum status status;
-
+	user_options_grant(&change->options,
+	    slice_of(buffer_slice(&change->rules).data, change->given_bytes),
+	    user);
 	if (apply_rules(&change->rules, &change->limits, known, user, err) !=
 	    STATUS_OK)
 		return err->code;
-	for (size_t i = 0; i < sizeof(standards) / sizeof(standards[0]); i++) {
-		bool has_all = user->has_all_keys && user->has_all_databases;
-		const char *other =
-		    has_all ? standards[i].of_some : standards[i].of_all_keys;
-
-		if ((!has_all || change->gives_back) &&
-		    slice_equal(buffer_slice(&user->command_rules),
-			slice_of_string(other))) {
-			add_rules(&rules,
-			    has_all ? standards[i].of_all_keys
-				    : standards[i].of_some);
-			break;
-		}
-	}
-	status = apply_rules(&rules, &change->limits, known, user, err);
-	buffer_deinit(&rules);
-	return status;
+	return user_options_restrict(&change->options, user, err);
 }
 
 static struct frame_request
@@ -261,7 +195,7 @@ read_user(struct node_client *node, const struct change *change,
 	enum status status = node_client_call(node, &request, &reply, err);
 
 	*sequence = 0;
-	if (status == STATUS_NOT_FOUND && change->is_new)
+	if (status == STATUS_NOT_FOUND && change->options.is_new)
 		return STATUS_OK;
 	if (status == STATUS_NOT_FOUND)
 		return error_set(err, STATUS_NOT_FOUND,
@@ -313,7 +247,7 @@ try_change(struct shard_change *spread, const struct shard_link *link,
 	buffer_clear(&spread->value, SIZE_MAX);
 	if (status == STATUS_OK && user == NULL)
 		user = user_create();
-	else if (status == STATUS_OK && change->is_new)
+	else if (status == STATUS_OK && change->options.is_new)
 		status = refuse_existing(spread, link, user, err);
 	if (status == STATUS_OK) {
 		status = apply(change, user, user, err);
@@ -410,7 +344,7 @@ run_change(const struct kvctl *kvctl, bool is_new)
 {
 	bool has_password =
 	    arguments_has(kvctl->arguments, OPTION_PASSWORD_FILE);
-	struct change change = {.is_new = is_new};
+	struct change change = {.options.is_new = is_new};
 	enum exit_code code = take_change(kvctl, &change);
 
 	if (code == EXIT_DONE)
