@@ -156,6 +156,24 @@ take_digits(struct slice *text, size_t count)
 	return true;
 }
 
+struct slice
+secret_token_user(struct slice token)
+{
+	while (token.size > 0 && token.data[--token.size] != '.')
+		continue;
+	return token;
+}
+
+bool
+secret_is_token(struct slice given)
+{
+	size_t size = secret_token_user(given).size;
+	struct slice digits = text_behind(given, size + (size > 0));
+
+	return size > 0 && take_digits(&digits, TOKEN_DIGITS) &&
+	    digits.size == 0;
+}
+
 /* Of one or two digits, without a zero in front. */
 static bool
 take_number(struct slice *text, uint32_t *out)

@@ -51,6 +51,12 @@ void secret_keep_token(
 void secret_keep_password(struct slice password,
     const struct secret_limits *limits, char out[SECRET_TEXT_BYTES_MAX]);
 
+/* Returns the user name before a token's last dot; empty if it has no dot. */
+struct slice secret_token_user(struct slice token);
+
+/* Returns true if the secret has the form that `kvctl token create` prints. */
+bool secret_is_token(struct slice given);
+
 /* Whether it is one of these texts, to the letter. */
 bool secret_is_text(struct slice text);
 

@@ -1,5 +1,7 @@
 #include "frontend/http/http_access.h"
 
+#include "common/base/text.h"
+#include "common/base/word.h"
 #include "common/command/command.h"
 #include "frontend/access/rights.h"
 #include "frontend/core/session/identity.h"
@@ -47,6 +49,26 @@ conclude(struct identity *identity, enum identity_verdict verdict,
 	    problem, "unknown user, or wrong or expired secret");
 }
 
+bool
+http_access_names_user(const struct identity *identity, struct slice field)
+{
+	struct http_credentials given;
+	bool names_user;
+
+	if (!http_credentials_take(field, &given))
+		names_user = slice_is_word(text_trim(field), "bearer") ||
+		    slice_is_word(text_trim(field), "basic");
+	else if (given.has_name && given.name.size == 0)
+		names_user = true;
+	else
+		names_user = secret_is_token(given.secret) ||
+		    identities_has_user(identity->front->identities,
+			given.has_name ? given.name
+				       : secret_token_user(given.secret));
+	buffer_forget(&given.memory);
+	return names_user;
+}
+
 /* Authenticates the client as this request's user, or as no user. */
 static enum answer
 log_in(struct identity *identity, struct buffer *kept, struct slice field,
@@ -61,7 +83,9 @@ log_in(struct identity *identity, struct buffer *kept, struct slice field,
 		return ANSWER_DONE;
 	buffer_forget(kept);
 	identity_log_out(identity);
-	if (field.size == 0)
+	if (field.size == 0 ||
+	    (!identity->front->needs_names &&
+		!http_access_names_user(identity, field)))
 		return ANSWER_DONE;
 	if (!http_credentials_take(field, &given))
 		access = ask_for_name(problem,

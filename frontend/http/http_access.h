@@ -18,6 +18,14 @@ struct identity;
 struct user;
 
 /*
+ * Returns true if an Authorization field is meant for this node: it has a
+ * token, the name of a user, or an empty name or token. Where logging in is
+ * optional, any other field is a proxy's own login, and is ignored.
+ */
+bool
+http_access_names_user(const struct identity *identity, struct slice field);
+
+/*
  * Logs the client in as the user that its request names, and returns that
  * user's rights in *user. Other arguments and results are those of
  * http_access_check().

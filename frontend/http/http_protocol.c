@@ -276,6 +276,16 @@ run_permitted(struct session *session, struct request *request)
 	    : http_call_run(&http->call, session, request);
 }
 
+static inline bool
+needs_access_check(const struct session *session, const struct http *http)
+{
+	struct slice field = http->call.http->fields[HTTP_FIELD_AUTHORIZATION];
+
+	return identity_is_limited(&session->identity) ||
+	    (field.size > 0 &&
+		http_access_names_user(&session->identity, field));
+}
+
 /* Runs the request of a client that needs access checks. */
 static enum answer
 answer_limited(struct session *session, struct request *request)
@@ -334,7 +344,7 @@ answer_head(struct session *session, struct request *request)
 	const struct user *user = NULL;
 	enum answer answer = ANSWER_DONE;
 
-	if (identity_is_limited(&session->identity))
+	if (needs_access_check(session, http))
 		answer = http_access_log_in(&session->identity,
 		    &http->credentials, call->http, &user, &call->problem);
 	if (answer == ANSWER_DENIED) {
@@ -367,7 +377,7 @@ http_answer(struct session *session, struct request *request)
 		reply->lag_ms = view_reader_lag_ms(session->front->reader);
 	if (UNLIKELY(http->routes_head))
 		return answer_head(session, request);
-	if (UNLIKELY(identity_is_limited(&session->identity)))
+	if (UNLIKELY(needs_access_check(session, http)))
 		return answer_limited(session, request);
 	return run_permitted(session, request);
 }

@@ -133,11 +133,8 @@ log_unreadable(struct identities *identities, const struct error *err)
 static enum status
 refresh(struct front *front, struct error *err)
 {
-	if (!front->is_fresh) {
-		if (view_reader_refresh(front->reader, err) != STATUS_OK)
-			return err->code;
-		front->is_fresh = true;
-	}
+	if (front_refresh(front, err) != STATUS_OK)
+		return err->code;
 	if (front->reads != NULL &&
 	    view_reader_lag_ms(front->reader) > IDENTITY_LAG_MS_MAX)
 		return error_set(err, STATUS_UNAVAILABLE,
@@ -183,6 +180,28 @@ identities_has_users(struct identities *identities)
 	return refresh(identities->front, &unsaid) != STATUS_OK ||
 	    identities_find_any(identities, &has_one, &unsaid) != STATUS_OK ||
 	    has_one;
+}
+
+bool
+identities_has_user(struct identities *identities, struct slice name)
+{
+	struct view_reader *reader = identities->front->reader;
+	char memory[USER_KEY_BYTES_MAX];
+	struct table_misses *misses;
+	struct error ignored;
+	struct entry entry;
+	bool has_user;
+
+	if (!user_is_name(name))
+		return false;
+	misses = view_reader_defer(reader, NULL);
+	if (front_refresh(identities->front, &ignored) != STATUS_OK ||
+	    key_reader_get(&identities->reader, SYSTEM_DATABASE,
+		user_key(name, memory), &entry, &has_user,
+		&ignored) != STATUS_OK)
+		has_user = true;
+	(void)view_reader_defer(reader, misses);
+	return has_user;
 }
 
 bool
@@ -257,6 +276,7 @@ bool
 identity_is_limited(const struct identity *identity)
 {
 	return identity->user != NULL || identity->is_expelled ||
+	    identity->has_user_certificate ||
 	    (identity->front->needs_names && !identity->is_operator);
 }
 
@@ -422,6 +442,20 @@ identity_log_change(const struct identity *identity, struct slice name)
 }
 
 /* Logging in */
+
+void
+identity_admit(struct identity *identity)
+{
+	char name[USER_NAME_BYTES_MAX + 1];
+
+	stream_certified_name(identity->session->stream, name, sizeof(name));
+	identity->has_certificate = name[0] != '\0';
+	if (!identity->has_certificate)
+		return;
+	identity->front->is_fresh = false;
+	identity->has_user_certificate = identities_has_user(
+	    identity->front->identities, slice_of_string(name));
+}
 
 void
 identity_log_out(struct identity *identity)
@@ -686,12 +720,8 @@ enum identity_verdict
 identity_log_in_token(
     struct identity *identity, struct slice token, struct error *err)
 {
-	struct slice name = token;
+	struct slice name = secret_token_user(token);
 
-	while (name.size > 0 && name.data[name.size - 1] != '.')
-		name.size--;
-	return name.size < 2
-	    ? IDENTITY_DENIED
-	    : identity_log_in(
-		  identity, slice_of(name.data, name.size - 1), token, err);
+	return name.size == 0 ? IDENTITY_DENIED
+			      : identity_log_in(identity, name, token, err);
 }

@@ -8,9 +8,9 @@
  *
  * If `auth.access` is `users`, a client must log in, unless the user "default"
  * needs no password or the client's certificate names a user. In the other
- * modes, a client that does not log in has all rights. So does the operator: a
- * client on the worker's UNIX socket, which only the node's own account can
- * open.
+ * modes, a client without a login or a user's certificate has all rights. So
+ * does the operator: a client on the worker's UNIX socket, which only the
+ * node's own account can open.
  *
  * Failure    Access is refused if the user cannot be looked up, or if the node
  *            has had no contact with its cluster for IDENTITY_LAG_MS_MAX.
@@ -51,6 +51,8 @@ struct identity {
 	bool is_operator;
 	bool may_be_anonymous; /* its port has commands that need no login */
 	bool is_certified; /* `user` comes from the client's certificate */
+	bool has_certificate; /* which was trusted when the client connected */
+	bool has_user_certificate; /* its name was a user's at that time */
 	bool is_expelled; /* the login has been revoked */
 	/*
 	 * For the current request, this node has applied all acknowledged
@@ -78,8 +80,17 @@ bool identities_await_first(struct identities *identities);
 enum status identities_find_any(
     struct identities *identities, bool *has_one, struct error *err) MUST_CHECK;
 
+/*
+ * Returns true if this node's store has the user, however far it lags, or if
+ * the lookup fails.
+ */
+bool identities_has_user(struct identities *identities, struct slice name);
+
 /* Refuses the pending password checks at shutdown. Accepts NULL. */
 void identities_refuse(struct identities *identities);
+
+/* Looks at the client's certificate, before its first request. */
+void identity_admit(struct identity *identity);
 
 void identity_deinit(struct identity *identity);
 

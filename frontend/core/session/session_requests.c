@@ -567,6 +567,7 @@ admit(struct session *session)
 	struct error err;
 
 	session->is_admitted = true;
+	identity_admit(&session->identity);
 	if (!session_select_protocol(session) && refusal == NULL)
 		refusal = "this port serves only Redis clients: use the port "
 			  "of tcp.addr, 9090 by default";

@@ -51,6 +51,19 @@ resp_log_in(struct resp_call *call, struct slice name, struct slice secret)
 	return ANSWER_DENIED;
 }
 
+/*
+ * A token names its user. Some clients ignore the error that no password is
+ * configured, and would go on with all rights.
+ */
+static bool
+is_login_by_token(const struct resp_call *call, struct slice secret)
+{
+	return secret_is_token(secret) &&
+	    (!identity_has_default_password(call->identity) ||
+		identities_has_user(call->identity->front->identities,
+		    secret_token_user(secret)));
+}
+
 enum answer
 resp_run_auth(struct resp_call *call)
 {
@@ -61,6 +74,8 @@ resp_run_auth(struct resp_call *call)
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
 	if (call->count == 3)
 		name = call->arguments[1];
+	else if (is_login_by_token(call, call->arguments[1]))
+		name = secret_token_user(call->arguments[1]);
 	else if (!identity_has_default_password(call->identity))
 		return resp_refuse(call,
 		    "ERR AUTH <password> called without any password "

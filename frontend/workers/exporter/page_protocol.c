@@ -107,21 +107,41 @@ keep(struct session *session)
 	connection->is_held = true;
 }
 
+/* Returns true if the client presents a user's credentials unasked. */
+static bool
+offers_login(const struct session *session, struct slice field)
+{
+	const struct pages *pages = session->front->context;
+
+	if (scrape_token_allows(pages->token, field))
+		return false;
+	return session->identity.has_user_certificate ||
+	    (field.size > 0 &&
+		http_access_names_user(&session->identity, field));
+}
+
 /* Returns DONE, WAITS, or DENIED with the problem set. */
 static enum answer
 check_login(struct session *session, struct http_problem *problem)
 {
 	struct connection *connection = session->protocol_state;
+	const struct http_request *request =
+	    http_assembler_request(connection->assembler);
+	bool is_required =
+	    session->front->needs_names && stream_is_public(session->stream);
 	const struct user *user;
 	enum answer access;
 
-	if (!session->front->needs_names ||
-	    !stream_is_public(session->stream) ||
-	    connection->assembled != HTTP_ASSEMBLED_REQUEST)
+	if (connection->assembled != HTTP_ASSEMBLED_REQUEST ||
+	    (!is_required &&
+		!offers_login(
+		    session, request->fields[HTTP_FIELD_AUTHORIZATION])))
 		return ANSWER_DONE;
-	access =
-	    http_access_log_in(&session->identity, &connection->credentials,
-		http_assembler_request(connection->assembler), &user, problem);
+	access = http_access_log_in(&session->identity,
+	    &connection->credentials, request, &user, problem);
+	/* The metrics matter most while the store cannot be read. */
+	if (access == ANSWER_DENIED && !is_required && problem->status == 503)
+		return ANSWER_DONE;
 	if (access != ANSWER_DONE || rights_info(user) == ACCESS_GRANTED)
 		return access;
 	/* After a 403 a browser would not ask for another user. */
@@ -324,7 +344,7 @@ probe_open(const struct settings *settings, const struct group_monitor *groups,
 	return probe;
 }
 
-/* Lets clients on other hosts log in as the users of the store. */
+/* Lets clients log in as the users of the store. */
 static void
 logins_open(struct front *front)
 {
@@ -338,7 +358,6 @@ logins_open(struct front *front)
 	front->reader = view_reader_create(&options);
 	front_start_pin_timer(front);
 	front->identities = identities_create(front);
-	front->needs_names = front->is_open_to_all = true;
 }
 
 static void *
@@ -348,11 +367,12 @@ pages_open(struct front *front, struct net_options *options)
 	struct pages *pages = mem_new(sizeof(*pages));
 	const char *access = settings_string(settings, "metrics_access");
 
+	logins_open(front);
 	if (strcmp(access, "auth") != 0)
 		front->is_open_to_all = strcmp(access, "local") != 0;
 	else if (strcmp(settings_string(settings, "access"), "users") == 0 &&
 	    !settings_has(settings, "other_hosts"))
-		logins_open(front);
+		front->needs_names = front->is_open_to_all = true;
 	if (settings_has(settings, "token_file"))
 		pages->token =
 		    scrape_token_open(settings_string(settings, "token_file"));
@@ -392,8 +412,8 @@ on_tick(struct front *front)
 	struct session *session;
 	struct error ignored;
 
-	/* An idle reader would keep the space of deleted tables. */
-	if (front->reader != NULL)
+	/* Once used, an idle reader would keep the space of deleted tables. */
+	if (front->needs_names || view_reader_sequence(front->reader) > 0)
 		(void)!view_reader_idle_refresh(front->reader, &ignored);
 	node_probe_refresh(pages->probe);
 	node_probe_set_certificate_end(pages->probe, front->certificate_end_s);
