@@ -61,7 +61,7 @@ MODULES := common/base common/revision common/executor common/log \
     frontend/kvctl/migration frontend/kvctl packaging/redis replicator/transport \
     replicator/core replicator/node replicator/audit replicator/writes \
     replicator/apply replicator/reads replicator/pubsub replicator/snapshots replicator/repair \
-    replicator/membership replicator/service \
+    replicator/membership replicator/upgrade replicator/service \
     tests/support tests/support/apply tests/support/lua tests/support/memory \
     tests/support/search \
     tests/support/sink tests/support/ipc tests/support/loop \

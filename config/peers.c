@@ -1,9 +1,11 @@
 #include "config/peers.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/base/check.h"
+#include "common/codec/utf16.h"
 
 #define PART_BYTES_MAX (NODE_NAME_BYTES_MAX + ADDRESS_HOST_BYTES_MAX + 10)
 #define SHOWN_BYTES_MAX 80
@@ -84,6 +86,40 @@ peers_parse(
 		out->peers[out->count++] = peer;
 	}
 	return STATUS_OK;
+}
+
+static enum status
+parse_lines(
+    struct buffer *text, const char *self, struct peers *out, struct error *err)
+{
+	for (size_t i = 0; i < buffer_size(text); i++) {
+		/* The list would end there, and lose the other nodes. */
+		if (text->data[i] == '\0')
+			return error_set(err, STATUS_INVALID,
+			    "the file contains a NUL byte");
+		if (isspace(text->data[i]))
+			text->data[i] = ' ';
+	}
+	buffer_append_byte(text, '\0');
+	if (peers_parse((const char *)text->data, self, out, err) != STATUS_OK)
+		return err->code;
+	/* Otherwise an empty node would form a cluster of its own. */
+	if (out->count == 0 && !out->lists_self)
+		return error_set(err, STATUS_INVALID, "the file lists no node");
+	return STATUS_OK;
+}
+
+enum status
+peers_parse_file(struct slice content, const char *self, struct peers *out,
+    struct error *err)
+{
+	struct buffer text = {0};
+	enum status status;
+
+	utf16_append_any(content, &text);
+	status = parse_lines(&text, self, out, err);
+	buffer_deinit(&text);
+	return status;
 }
 
 void

@@ -18,6 +18,7 @@
 #include "config/value.h"
 
 #define PEERS_MAX (NODES_MAX - 1)
+#define MEMBERS_FILE_BYTES_MAX 8192
 
 struct peer {
 	char name[NODE_NAME_BYTES_MAX + 1];
@@ -33,6 +34,10 @@ struct peers {
 /* `self` is this node's name, which is left out. */
 enum status peers_parse(const char *text, const char *self, struct peers *out,
     struct error *err) MUST_CHECK;
+
+/* Likewise for a members file, in which line breaks also separate nodes. */
+enum status peers_parse_file(struct slice content, const char *self,
+    struct peers *out, struct error *err) MUST_CHECK;
 
 /* Appends the list without blanks, as replicators of 0.1.0 read it. */
 void peers_print(const struct peers *peers, struct buffer *out);

@@ -47,6 +47,7 @@
 #include "config/arguments.h"
 #include "config/config.h"
 #include "config/drop_ins.h"
+#include "replicator/upgrade/reachability.h"
 #include "supervisor/node/reexec.h"
 #include "supervisor/node/release_change.h"
 #include "supervisor/plan/named_files.h"
@@ -147,7 +148,9 @@ act(const struct config *config, const struct arguments *arguments,
 		config_print(config, &text);
 		return print(&text);
 	case ARGUMENTS_CHECK_CONFIG:
-		if (named_files_check(config, &err) != STATUS_OK)
+		if (named_files_check(config, &err) != STATUS_OK ||
+		    (reexec_is_on_trial(reexec) &&
+			reachability_check(config, &err) != STATUS_OK))
 			return fail(EX_CONFIG, &err);
 		if (buffer_size(&reexec->changes) > 0)
 			return print(&reexec->changes);

@@ -16,7 +16,8 @@ $(call library,supervisor,\
     workers/spawn.c workers/stop_notice.c,\
     common/base common/log common/codec common/os common/store common/handover \
     common/metrics common/ipc common/worker common/tls config,)
-$(call program,server,supervisor,main.c,supervisor common/revision)
+$(call program,server,supervisor,main.c,supervisor common/revision\
+    replicator/upgrade)
 $(call unit_tests,supervisor,\
     plan/test_plan resources/test_directories resources/test_listen \
     resources/test_socket_file workers/test_checkpoint_move \

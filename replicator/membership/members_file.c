@@ -1,9 +1,6 @@
 #include "replicator/membership/members_file.h"
 
-#include <ctype.h>
-
 #include "common/base/check.h"
-#include "common/codec/utf16.h"
 #include "common/worker/accepted_files.h"
 
 struct listing {
@@ -11,27 +8,6 @@ struct listing {
 	struct peers *peers;
 	struct name_set *listed;
 };
-
-static enum status
-parse_nodes(
-    struct buffer *text, const char *self, struct peers *out, struct error *err)
-{
-	for (size_t i = 0; i < buffer_size(text); i++) {
-		/* The list would end there, and lose the other nodes. */
-		if (text->data[i] == '\0')
-			return error_set(err, STATUS_INVALID,
-			    "the file contains a NUL byte");
-		if (isspace(text->data[i]))
-			text->data[i] = ' ';
-	}
-	buffer_append_byte(text, '\0');
-	if (peers_parse((const char *)text->data, self, out, err) != STATUS_OK)
-		return err->code;
-	/* Otherwise an empty node would form a cluster of its own. */
-	if (out->count == 0 && !out->lists_self)
-		return error_set(err, STATUS_INVALID, "the file lists no node");
-	return STATUS_OK;
-}
 
 static void
 add_name(struct name_set *names, const char *name)
@@ -46,15 +22,10 @@ static enum status
 parse_file(void *context, struct slice content, struct error *err)
 {
 	const struct listing *listing = context;
-	struct buffer text = {0};
 	struct peers parsed = {0};
-	enum status status;
 
-	utf16_append_any(content, &text);
-	status = parse_nodes(&text, listing->self, &parsed, err);
-	buffer_deinit(&text);
-	if (status != STATUS_OK)
-		return status;
+	if (peers_parse_file(content, listing->self, &parsed, err) != STATUS_OK)
+		return err->code;
 	*listing->peers = parsed;
 	listing->listed->count = 0;
 	for (size_t i = 0; i < parsed.count; i++)

@@ -15,8 +15,6 @@
 #include "common/codec/name_set.h"
 #include "config/peers.h"
 
-#define MEMBERS_FILE_BYTES_MAX 8192
-
 /*
  * `peers` gets the nodes other than `self`. `listed` gets all names in the
  * file, which need not include `self`.

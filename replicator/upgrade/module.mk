@@ -1,0 +1,2 @@
+$(call library,replicator/upgrade,reachability.c,common/base common/codec\
+    common/os common/ipc config frontend/client replicator/protocol,-ljansson)
