@@ -169,7 +169,8 @@ load_authority(
 	if (files->authority == NULL)
 		return files->use != TLS_CLIENT ||
 		    SSL_CTX_set_default_verify_paths(context) == 1;
-	if (!load_pem(context, content, add_authorities))
+	/* Without content the CAs have been removed, and none is trusted. */
+	if (content.size > 0 && !load_pem(context, content, add_authorities))
 		return false;
 	if (files->use != TLS_SERVER)
 		return true;

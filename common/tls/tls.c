@@ -10,6 +10,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/tls/credentials.h"
+#include "common/tls/trust.h"
 
 /* What one record of TLS holds. */
 #define RECORD_BYTES_MAX (16 * 1024)
@@ -38,6 +39,7 @@ struct tls {
 	char *paths[TLS_FILE_COUNT]; /* owned; NULL where there is none */
 	struct tls_files files; /* the same */
 	struct credentials credentials; /* in use */
+	struct trust *trust;
 	struct buffer contents[TLS_FILE_COUNT]; /* from which those were made */
 	struct error
 	    refusals[TLS_FILE_COUNT]; /* OK: the file on disk is in use */
@@ -62,6 +64,7 @@ struct tls_session {
 	SSL *ssl;
 	BIO *input; /* both are the ssl's, and in memory */
 	BIO *output;
+	struct trust_check *check; /* changes even in a const session */
 	/* Of the record that is arriving: */
 	unsigned header_bytes; /* that have arrived; 0 once it is complete */
 	uint16_t missing_bytes; /* of its body */
@@ -102,14 +105,28 @@ tls_files_path(const struct tls_files *files, enum tls_file file)
 	return paths[file];
 }
 
+static enum status
+read_file(const struct tls *tls, int file, struct reading *out)
+{
+	struct error *err = &out->errors[file];
+
+	if (credentials_read_file(
+		tls->paths[file], &out->contents[file], err) != STATUS_OK)
+		return err->code;
+	/* It may be about to be rewritten: see tls_drop_authority(). */
+	if (file == TLS_AUTHORITY && buffer_size(&out->contents[file]) == 0)
+		return error_set(
+		    err, STATUS_INVALID, "%s is empty", tls->paths[file]);
+	return STATUS_OK;
+}
+
 static void
 read_files(const struct tls *tls, struct reading *out)
 {
 	*out = (struct reading){0};
 	for (int i = 0; i < TLS_FILE_COUNT; i++)
 		if (tls->paths[i] != NULL &&
-		    (credentials_read_file(tls->paths[i], &out->contents[i],
-			 &out->errors[i]) != STATUS_OK ||
+		    (read_file(tls, i, out) != STATUS_OK ||
 			!slice_equal(buffer_slice(&out->contents[i]),
 			    buffer_slice(&tls->contents[i]))))
 			out->changed |= 1u << i;
@@ -141,6 +158,9 @@ use_files(struct tls *tls, const struct reading *disk, unsigned set,
 	}
 	credentials_free(&tls->credentials);
 	tls->credentials = next;
+	if (!slice_equal(contents[TLS_AUTHORITY],
+		buffer_slice(&tls->contents[TLS_AUTHORITY])))
+		trust_replace(tls->trust, next.context);
 	for (int i = 0; i < TLS_FILE_COUNT; i++) {
 		if ((set & 1u << i) == 0)
 			continue;
@@ -190,8 +210,9 @@ load_files(struct tls *tls, bool *is_new, struct error *err)
 
 /* Loads the copies. A file without a copy is read from the disk. */
 static void
-load_copies(struct tls *tls, const struct slice copies[TLS_FILE_COUNT])
+load_copies(struct tls *tls, const struct tls_files *files)
 {
+	const struct slice *copies = files->copies;
 	unsigned missing = 0;
 	struct reading disk;
 	struct error ignored;
@@ -201,6 +222,8 @@ load_copies(struct tls *tls, const struct slice copies[TLS_FILE_COUNT])
 		if (copies[i].size == 0)
 			missing |= 1u << i;
 	}
+	if (files->has_dropped_authority)
+		missing &= ~AUTHORITY;
 	if (missing == (PAIR | AUTHORITY))
 		return;
 	read_files(tls, &disk);
@@ -218,6 +241,7 @@ tls_open(const struct tls_files *files, struct tls **out, struct error *err)
 	bool is_new;
 
 	*out = NULL;
+	tls->trust = trust_create();
 	for (enum tls_file i = 0; i < TLS_FILE_COUNT; i++)
 		if (tls_files_path(files, i) != NULL)
 			tls->paths[i] =
@@ -228,7 +252,7 @@ tls_open(const struct tls_files *files, struct tls **out, struct error *err)
 	    .use = files->use};
 	mark_files(tls, tls->tried);
 	memcpy(tls->seen, tls->tried, sizeof(tls->seen));
-	load_copies(tls, files->copies);
+	load_copies(tls, files);
 	if (load_files(tls, &is_new, err) != STATUS_OK &&
 	    tls->credentials.context == NULL) {
 		tls_close(tls);
@@ -270,6 +294,49 @@ tls_refresh(struct tls *tls, bool *is_new, struct error *err)
 	    : err->code;
 }
 
+bool
+tls_drop_authority(struct tls *tls)
+{
+	const struct slice contents[TLS_FILE_COUNT] = {
+	    [TLS_CERTIFICATE] = buffer_slice(&tls->contents[TLS_CERTIFICATE]),
+	    [TLS_KEY] = buffer_slice(&tls->contents[TLS_KEY])};
+	struct credentials next;
+	struct error err;
+
+	if (buffer_size(&tls->contents[TLS_AUTHORITY]) == 0)
+		return false;
+	/* The certificate and its key have been loaded before. */
+	CHECK(
+	    credentials_load(&tls->files, contents, &next, &err) == STATUS_OK);
+	credentials_free(&tls->credentials);
+	tls->credentials = next;
+	buffer_forget(&tls->contents[TLS_AUTHORITY]);
+	trust_replace(tls->trust, NULL);
+	return true;
+}
+
+void
+tls_replace(struct tls *previous, struct tls *next)
+{
+	struct slice authority = next != NULL
+	    ? buffer_slice(&next->contents[TLS_AUTHORITY])
+	    : SLICE_EMPTY;
+	struct trust *trust;
+
+	if (previous == NULL)
+		return;
+	trust = previous->trust;
+	if (!slice_equal(
+		authority, buffer_slice(&previous->contents[TLS_AUTHORITY])))
+		trust_replace(trust,
+		    authority.size > 0 ? next->credentials.context : NULL);
+	if (next != NULL) {
+		previous->trust = next->trust;
+		next->trust = trust;
+	}
+	tls_close(previous);
+}
+
 struct tls_file_state
 tls_file_state(const struct tls *tls, enum tls_file file)
 {
@@ -303,6 +370,7 @@ tls_close(struct tls *tls)
 {
 	if (tls == NULL)
 		return;
+	trust_release(tls->trust);
 	credentials_free(&tls->credentials);
 	for (int i = 0; i < TLS_FILE_COUNT; i++) {
 		mem_free(tls->paths[i]);
@@ -345,6 +413,7 @@ tls_session_create(const struct tls *tls, const char *server_name)
 	struct tls_session *session = mem_new(sizeof(*session));
 
 	session->use = tls->files.use;
+	session->check = trust_check_create(tls->trust);
 	session->ssl = SSL_new(tls->credentials.context);
 	session->input = BIO_new(BIO_s_mem());
 	session->output = BIO_new(BIO_s_mem());
@@ -368,6 +437,7 @@ tls_session_close(struct tls_session *session)
 {
 	if (session == NULL)
 		return;
+	trust_check_close(session->check);
 	SSL_free(session->ssl);
 	mem_free(session);
 }
@@ -426,6 +496,16 @@ session_failed(struct tls_session *session, struct error *err)
 	    reason == NULL ? "unknown reason" : reason);
 }
 
+static enum status
+check_peer(struct tls_session *session, struct error *err)
+{
+	if (trust_check_holds(session->check, session->ssl))
+		return STATUS_OK;
+	session->has_failed = true;
+	return error_set(err, STATUS_IO,
+	    "the CA of the other side's certificate is no longer trusted");
+}
+
 void
 tls_session_name(
     const struct tls_session *session, char out[TLS_NAME_BYTES_MAX])
@@ -434,7 +514,8 @@ tls_session_name(
 
 	out[0] = '\0';
 	if (certificate == NULL ||
-	    SSL_get_verify_result(session->ssl) != X509_V_OK)
+	    SSL_get_verify_result(session->ssl) != X509_V_OK ||
+	    !trust_check_holds(session->check, session->ssl))
 		return;
 	/* A name that does not fit, or has a zero byte, is none. */
 	if (X509_NAME_get_text_by_NID(X509_get_subject_name(certificate),
@@ -502,6 +583,7 @@ enum status
 tls_session_decrypt(struct tls_session *session, struct slice bytes,
     struct buffer *plain, struct buffer *output, struct error *err)
 {
+	size_t plain_bytes = buffer_size(plain);
 	int got;
 
 	CHECK(bytes.size <= INT_MAX);
@@ -514,8 +596,13 @@ tls_session_decrypt(struct tls_session *session, struct slice bytes,
 		    RECORD_BYTES_MAX)) > 0)
 		buffer_commit(plain, (size_t)got);
 	take_output(session, output);
-	return is_waiting(session, got) ? STATUS_OK
-					: session_failed(session, err);
+	if (!is_waiting(session, got))
+		return session_failed(session, err);
+	/* These bytes may have finished a handshake with the previous CAs. */
+	if (check_peer(session, err) == STATUS_OK)
+		return STATUS_OK;
+	plain->end = plain->start + plain_bytes;
+	return err->code;
 }
 
 enum status
@@ -525,6 +612,9 @@ tls_session_encrypt(struct tls_session *session, struct slice plain,
 	int done;
 
 	CHECK(plain.size > 0 && plain.size <= INT_MAX);
+	*is_taken = false;
+	if (check_peer(session, err) != STATUS_OK)
+		return err->code;
 	ERR_clear_error();
 	done = SSL_write(session->ssl, plain.data, (int)plain.size);
 	*is_taken = done > 0;

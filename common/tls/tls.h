@@ -41,6 +41,7 @@ struct tls_files {
 	enum tls_use use;
 	/* Their last accepted contents, or empty. */
 	struct slice copies[TLS_FILE_COUNT];
+	bool has_dropped_authority; /* by tls_drop_authority(), before */
 };
 
 /* Borrowed until the next tls_refresh(). */
@@ -68,14 +69,27 @@ void tls_close(struct tls *tls);
 /*
  * To be called once a second: reads the files anew when they were written, or
  * have another owner or mode, and nobody writes them any more. *is_new:
- * sessions that begin from now on use them; the others go on. A failure comes
- * once for what was written: it is no certificate with its key, or peers would
- * refuse it. Then the former ones stay in use, and these are tried again every
- * minute. The authority is accepted or refused apart from the certificate and
- * its key, so a failure may come with *is_new.
+ * sessions that begin from now on use them; the others go on, unless their
+ * peer's CA has been removed. A failure comes once for what was written: it is
+ * no certificate with its key, or peers would refuse it. Then the former ones
+ * stay in use, and these are tried again every minute. The authority is
+ * accepted or refused apart from the certificate and its key, so a failure may
+ * come with *is_new.
  */
 enum status
 tls_refresh(struct tls *tls, bool *is_new, struct error *err) MUST_CHECK;
+
+/*
+ * Trusts no CA until tls_refresh() accepts the authority's file again. Returns
+ * false if that is so already.
+ */
+bool tls_drop_authority(struct tls *tls);
+
+/*
+ * Subjects the open sessions of `previous` to the CAs of `next`, which has no
+ * session yet, and closes `previous`. Either may be NULL.
+ */
+void tls_replace(struct tls *previous, struct tls *next);
 
 struct tls_file_state tls_file_state(const struct tls *tls, enum tls_file file);
 

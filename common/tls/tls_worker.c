@@ -1,5 +1,6 @@
 #include "common/tls/tls_worker.h"
 
+#include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/tls/tls.h"
 #include "common/worker/accepted_files.h"
@@ -48,8 +49,11 @@ tls_worker_open(
 		const struct accepted_file file = {
 		    .key = keys[i], .path = tls_files_path(files, i)};
 
-		if (file.path != NULL)
-			accepted_files_find(&file, &copies[i]);
+		if (file.path != NULL &&
+		    accepted_files_find(&file, &copies[i]) &&
+		    i == TLS_AUTHORITY)
+			with_copies.has_dropped_authority =
+			    buffer_size(&copies[i]) == 0;
 		with_copies.copies[i] = buffer_slice(&copies[i]);
 	}
 	status = tls_open(&with_copies, out, err);
@@ -63,8 +67,16 @@ tls_worker_open(
 enum status
 tls_worker_refresh(struct tls *tls, bool *is_new, struct error *err)
 {
+	const struct accepted_file authority = {.key = keys[TLS_AUTHORITY],
+	    .path = tls_file_state(tls, TLS_AUTHORITY).path};
 	enum status status = tls_refresh(tls, is_new, err);
 
+	if (authority.path != NULL && accepted_files_is_removed(&authority) &&
+	    tls_drop_authority(tls))
+		log_event(LOG_WARN, "authority_removed",
+		    "path=\"%s\" text=\"the CA file is missing or empty, so no "
+		    "certificate is trusted\"",
+		    authority.path);
 	/* An unchanged certificate may have expired meanwhile. */
 	report_files(tls);
 	return status;

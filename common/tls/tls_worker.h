@@ -19,7 +19,7 @@ struct tls_files;
 enum status tls_worker_open(const struct tls_files *files, struct tls **out,
     struct error *err) MUST_CHECK;
 
-/* As tls_refresh(). */
+/* As tls_refresh(). Drops the authority if its file stays missing or empty. */
 enum status
 tls_worker_refresh(struct tls *tls, bool *is_new, struct error *err) MUST_CHECK;
 

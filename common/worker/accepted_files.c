@@ -1,20 +1,28 @@
 #include "common/worker/accepted_files.h"
 
+#include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
 #include "common/log/log.h"
+#include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/memory_file.h"
 #include "common/worker/control_message.h"
 #include "common/worker/file_report.h"
 #include "common/worker/settings.h"
+
+#define REMOVAL_MS failure_timeout(SILENCE_OF_WORKER, 4000)
+#define BLANK_BYTES_MAX 64
 
 /* The sharder's threads read files while its loop does. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -25,12 +33,14 @@ static struct file_report report;
 /* In the order of the report. */
 static char *paths[FILE_REPORT_FILES_MAX];
 static struct buffer contents[FILE_REPORT_FILES_MAX];
+static uint64_t absent_since_ms[FILE_REPORT_FILES_MAX]; /* 0: it is there */
 
 static void
 clear_entry(size_t index)
 {
 	mem_free(paths[index]);
 	paths[index] = NULL;
+	absent_since_ms[index] = 0;
 	buffer_forget(&contents[index]);
 	memset(&report.files[index], 0, sizeof(report.files[index]));
 }
@@ -146,23 +156,27 @@ accepted_files_read_copy(const struct accepted_file *file)
 	struct error ignored;
 	bool is_read;
 
-	accepted_files_find(file, &copy);
-	is_read = buffer_size(&copy) > 0 &&
+	is_read = accepted_files_find(file, &copy) && buffer_size(&copy) > 0 &&
 	    file->parse(file->context, buffer_slice(&copy), &ignored) ==
 		STATUS_OK;
 	buffer_forget(&copy);
 	return is_read;
 }
 
-void
+bool
 accepted_files_find(const struct accepted_file *file, struct buffer *out)
 {
+	bool has_content;
+	size_t i;
+
 	if (!is_open)
-		return;
+		return false;
 	CHECK(pthread_mutex_lock(&lock) == 0);
-	buffer_append_slice(
-	    out, buffer_slice(&contents[find_entry(file->key, file->path)]));
+	i = find_entry(file->key, file->path);
+	buffer_append_slice(out, buffer_slice(&contents[i]));
+	has_content = report.files[i].has_content;
 	CHECK(pthread_mutex_unlock(&lock) == 0);
+	return has_content;
 }
 
 void
@@ -185,6 +199,46 @@ accepted_files_set(const struct accepted_file *file,
 		is_reported = false;
 	}
 	CHECK(pthread_mutex_unlock(&lock) == 0);
+}
+
+/* `echo > FILE` leaves a line end. */
+static bool
+is_absent(const char *path)
+{
+	struct buffer bytes = {0};
+	struct error ignored;
+	struct stat info;
+	bool is_blank;
+
+	if (stat(path, &info) != 0)
+		return errno == ENOENT || errno == ENOTDIR;
+	if (!S_ISREG(info.st_mode) || info.st_size > BLANK_BYTES_MAX)
+		return false;
+	is_blank = info.st_size == 0 ||
+	    (file_read_whole(file_system_real(), path, BLANK_BYTES_MAX, &bytes,
+		 &ignored) == STATUS_OK &&
+		text_skip_whitespace(buffer_slice(&bytes)).size == 0);
+	buffer_forget(&bytes);
+	return is_blank;
+}
+
+bool
+accepted_files_is_removed(const struct accepted_file *file)
+{
+	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t *since_ms;
+	bool is_removed;
+
+	if (!is_open)
+		return false;
+	is_removed = is_absent(file->path);
+	CHECK(pthread_mutex_lock(&lock) == 0);
+	since_ms = &absent_since_ms[find_entry(file->key, file->path)];
+	if (!is_removed || *since_ms == 0)
+		*since_ms = is_removed ? now_ms : 0;
+	is_removed = is_removed && now_ms - *since_ms >= REMOVAL_MS;
+	CHECK(pthread_mutex_unlock(&lock) == 0);
+	return is_removed;
 }
 
 void

@@ -46,8 +46,8 @@ enum status accepted_files_read(
 /* Parses the last accepted content; false if there is none. */
 bool accepted_files_read_copy(const struct accepted_file *file);
 
-/* Appends the last accepted content, if there is any. */
-void accepted_files_find(const struct accepted_file *file, struct buffer *out);
+/* Appends the last accepted content; false if there is none. */
+bool accepted_files_find(const struct accepted_file *file, struct buffer *out);
 
 /*
  * Records the content in use (NULL: unchanged), and why the file on disk is
@@ -55,6 +55,13 @@ void accepted_files_find(const struct accepted_file *file, struct buffer *out);
  */
 void accepted_files_set(const struct accepted_file *file,
     const struct slice *content, const char *refusal);
+
+/*
+ * Returns true if the file has been missing or blank at every call for a few
+ * seconds, which is longer than replacing it takes. Call it once a second.
+ * Recording empty content then keeps successors from using the old one.
+ */
+bool accepted_files_is_removed(const struct accepted_file *file);
 
 /* No process needs the file any more: its content is no longer kept. */
 void accepted_files_release(const struct accepted_file *file);

@@ -646,6 +646,7 @@ on_tick(void *context)
 	tell_total(METRIC_CONNECTIONS_REFUSED, &front->told_refused,
 	    net_refused_count(front->net));
 	front->certificate_end_s = tls_port_refresh(front->tls);
+	session_close_revoked(front);
 	front_memory_tick(front);
 	front_pause_refresh(front);
 	if (front->worker_page != NULL)

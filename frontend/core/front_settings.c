@@ -82,7 +82,7 @@ front_open_tls(struct front *front, const struct settings *settings,
 	    tls_port_open(settings, options, &tls, err) != STATUS_OK)
 		return err->code;
 	/* An open session has its own reference to the old certificate. */
-	tls_close(front->tls);
+	tls_replace(front->tls, tls);
 	options->cipher_context = front->tls = tls;
 	front->needs_tls = tls != NULL &&
 	    strcmp(settings_string(settings, "tls_required"), "yes") == 0;

@@ -10,6 +10,7 @@
 #include "supervisor/node/node.h"
 #include "supervisor/plan/named_files.h"
 #include "supervisor/resources/runtime_directory.h"
+#include "supervisor/workers/live_settings.h"
 
 /* By setting. */
 struct verdicts {
@@ -68,7 +69,8 @@ describe_refusal(const struct config *config, enum config_key setting,
 	struct error err = {.code = STATUS_OK};
 
 	out->path = config_text(config, setting);
-	out->needs_reload = named_files_is_hidden(out->path);
+	out->needs_reload = named_files_is_hidden(out->path) &&
+	    !named_files_is_revocable(setting);
 	/* A worker that was given a copy cannot tell that the file is gone. */
 	if (named_files_check_regular(out->path, &err) == STATUS_NOT_FOUND)
 		snprintf(out->reason, sizeof(out->reason), "no such file");
@@ -144,6 +146,25 @@ is_steady(const struct supervisor *supervisor)
 	    supervisor->attempt.state == ATTEMPT_NONE;
 }
 
+/* A worker cannot see that a file of root's has been changed or removed. */
+static void
+renew_copies(struct supervisor *supervisor)
+{
+	if (supervisor->state != SUPERVISOR_SERVING ||
+	    supervisor->attempt.state != ATTEMPT_NONE)
+		return;
+	for (size_t i = 0; i < supervisor->child_count; i++) {
+		struct child *child = &supervisor->children[i];
+
+		if (child->state == CHILD_READY &&
+		    child->unconfirmed_settings == 0 &&
+		    child->copies_mark !=
+			live_settings_mark_copies(
+			    supervisor->config, child->plan))
+			live_settings_send(supervisor->config, child);
+	}
+}
+
 void
 file_reports_watch(struct supervisor *supervisor)
 {
@@ -163,6 +184,7 @@ file_reports_watch(struct supervisor *supervisor)
 		file_copies_prune(&supervisor->file_copies, supervisor->config,
 		    verdicts.is_needed);
 	publish_faults(supervisor, &verdicts);
+	renew_copies(supervisor);
 }
 
 void

@@ -17,6 +17,7 @@
 #include "supervisor/resources/runtime_directory.h"
 #include "supervisor/workers/handover.h"
 #include "supervisor/workers/stop_notice.h"
+#include "supervisor/workers/live_settings.h"
 
 /* Descriptors besides connections, with as many workers as there can be. */
 #define FDS_BESIDE_CONNECTIONS 512
@@ -238,6 +239,8 @@ supervisor_start_child(struct supervisor *supervisor, struct child *child)
 	if (role->directory != NULL)
 		create_directories(supervisor, role->directory);
 	path_join(path, supervisor->programs.folder, role->program);
+	child->copies_mark =
+	    live_settings_mark_copies(supervisor->config, plan);
 	for (size_t i = 0; i < plan->fd_count; i++) {
 		switch (plan->fds[i].kind) {
 		case PLAN_FD_LOCK:

@@ -115,9 +115,11 @@ read_candidate(const struct file_copies *copies, struct candidate *candidate)
 
 	if (copy != NULL && copy->hash == candidate->hash)
 		return;
-	if (named_files_read(candidate->path, &candidate->content, &ignored) ==
-		STATUS_OK &&
-	    hash64(buffer_slice(&candidate->content)) == candidate->hash)
+	/* A worker reports a revoked token or CA as empty content. */
+	if (candidate->hash == hash64(SLICE_EMPTY) ||
+	    (named_files_read(candidate->path, &candidate->content, &ignored) ==
+		    STATUS_OK &&
+		hash64(buffer_slice(&candidate->content)) == candidate->hash))
 		candidate->state = ON_DISK;
 	else
 		candidate->state = OVERWRITTEN;
@@ -182,7 +184,7 @@ file_copies_prune(struct file_copies *copies, const struct config *config,
 	}
 }
 
-/* After a failure the content is empty, which stands for no copy. */
+/* After a failure the content is empty, and so admits no client. */
 static void
 append_content(struct buffer *out, const struct file_copy *copy)
 {

@@ -5,7 +5,8 @@
  * The supervisor parses none of them. A worker reports the hash of what it has
  * accepted (common/worker/file_report.h), and the file is copied if it still
  * has that hash. A copy belongs to a setting and a path, so the rollback of a
- * reload still finds the copies of the old paths.
+ * reload still finds the copies of the old paths. The copy of a revoked token
+ * or CA is empty.
  *
  * Failure  A copy that cannot be made or passed on is logged, and left out.
  */

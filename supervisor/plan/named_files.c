@@ -61,17 +61,30 @@ stat_file(const char *path, struct stat *info, struct error *err)
 }
 
 uint64_t
-named_files_copied_ns(const char *path)
+named_files_changed_ns(const char *path)
 {
 	struct error ignored;
 	struct stat info;
 
-	if (!named_files_is_hidden(path) ||
-	    stat_file(path, &info, &ignored) != STATUS_OK)
+	if (stat_file(path, &info, &ignored) != STATUS_OK)
 		return 0;
 	/* A file that was moved away and back has its old st_mtim. */
 	return (uint64_t)info.st_ctim.tv_sec * 1000000000 +
 	    (uint64_t)info.st_ctim.tv_nsec + 1;
+}
+
+uint64_t
+named_files_copied_ns(const char *path)
+{
+	return named_files_is_hidden(path) ? named_files_changed_ns(path) : 0;
+}
+
+bool
+named_files_is_revocable(enum config_key key)
+{
+	return key == CONFIG_METRICS_TOKEN_FILE ||
+	    key == CONFIG_PORT_TLS_AUTHORITY || key == CONFIG_TLS_AUTHORITY ||
+	    key == CONFIG_SHARDS_TLS_AUTHORITY;
 }
 
 void
@@ -123,7 +136,7 @@ named_files_copy(const char *path)
 
 	CHECK(memory_file_create(buffer_slice(&text), &fd, &err) == STATUS_OK);
 	buffer_forget(&text);
-	/* An empty copy would revoke a token, which a missing file does not. */
+	/* An empty copy would revoke a token at once, not after a delay. */
 	if (!is_read)
 		CHECK(fchmod(fd, 0) == 0);
 	return fd;

@@ -53,4 +53,10 @@ int named_files_copy(const char *path);
 /* Returns a hash of the first user's configured password; 0 without one. */
 uint64_t named_files_password_mark(const struct config *config);
 
+/* Returns the time of the file's last change; 0 if it is missing. */
+uint64_t named_files_changed_ns(const char *path);
+
+/* Returns true for a token or CA, which a change of its file revokes. */
+bool named_files_is_revocable(enum config_key key);
+
 #endif

@@ -95,6 +95,7 @@ struct child {
 	/* For live_settings.h: */
 	unsigned unconfirmed_settings; /* that its process was sent */
 	char settings_refusal[CHILD_REFUSAL_BYTES_MAX]; /* of the last; or "" */
+	uint64_t copies_mark; /* of the files of which it has copies */
 	/* For file_reports.h: */
 	size_t copies_fd; /* its number in the process; 0: it gets none */
 	struct file_report file_report; /* the last, of any process */

@@ -87,6 +87,23 @@ live_settings_suffice(
 	return true;
 }
 
+uint64_t
+live_settings_mark_copies(
+    const struct config *config, const struct worker_plan *plan)
+{
+	uint64_t mark = 0;
+
+	for (size_t i = 0; i < plan->fd_count; i++) {
+		enum config_key key = (enum config_key)plan->fds[i].which;
+
+		if (plan->fds[i].kind == PLAN_FD_FILE &&
+		    named_files_is_revocable(key))
+			mark +=
+			    named_files_changed_ns(config_text(config, key));
+	}
+	return mark;
+}
+
 void
 live_settings_send(const struct config *config, struct child *child)
 {
@@ -95,6 +112,7 @@ live_settings_send(const struct config *config, struct child *child)
 	struct buffer text = {0};
 	struct error err;
 
+	child->copies_mark = live_settings_mark_copies(config, plan);
 	buffer_append_slice(&text, buffer_slice(&plan->settings));
 	/* Each new copy of a file replaces the old one, at the same number. */
 	for (size_t i = 0; i < plan->fd_count; i++) {

@@ -9,6 +9,7 @@
 #define SUPERVISOR_WORKERS_LIVE_SETTINGS_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct child;
 struct config;
@@ -20,5 +21,12 @@ bool live_settings_suffice(
 
 /* Sends a ready child the settings of its plan. It is killed if that fails. */
 void live_settings_send(const struct config *config, struct child *child);
+
+/*
+ * Returns a number that changes with the token and CA files that the worker
+ * gets as copies, because only root can read them.
+ */
+uint64_t live_settings_mark_copies(
+    const struct config *config, const struct worker_plan *plan);
 
 #endif

@@ -457,6 +457,17 @@ identity_admit(struct identity *identity)
 	    identity->front->identities, slice_of_string(name));
 }
 
+bool
+identity_has_revoked_certificate(const struct identity *identity)
+{
+	char name[USER_NAME_BYTES_MAX + 1];
+
+	if (!identity->has_certificate || identity->session->stream == NULL)
+		return false;
+	stream_certified_name(identity->session->stream, name, sizeof(name));
+	return name[0] == '\0';
+}
+
 void
 identity_log_out(struct identity *identity)
 {

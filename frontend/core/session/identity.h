@@ -92,6 +92,9 @@ void identities_refuse(struct identities *identities);
 /* Looks at the client's certificate, before its first request. */
 void identity_admit(struct identity *identity);
 
+/* Returns true if the CA of the client's certificate has been removed. */
+bool identity_has_revoked_certificate(const struct identity *identity);
+
 void identity_deinit(struct identity *identity);
 
 /* Returns true if a denial is final: no other node can have a newer ACL. */

@@ -205,6 +205,17 @@ session_free(struct session *session)
 }
 
 void
+session_close_revoked(struct front *front)
+{
+	struct session *session;
+
+	TAILQ_FOREACH(session, &front->sessions, link)
+		if (identity_has_revoked_certificate(&session->identity) &&
+		    !stream_is_ending(session->stream))
+			stream_close(session->stream);
+}
+
+void
 session_close_all(struct front *front)
 {
 	struct session *session;

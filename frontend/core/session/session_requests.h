@@ -70,6 +70,9 @@ void session_on_busy(void *context);
  */
 void session_end_strangers(struct front *front);
 
+/* Closes the connections whose certificate's CA has been removed. */
+void session_close_revoked(struct front *front);
+
 /* Frees all sessions at shutdown, including those with pending results. */
 void session_close_all(struct front *front);
 

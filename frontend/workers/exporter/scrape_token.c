@@ -17,6 +17,14 @@ struct scrape_token {
 	bool is_unreadable; /* and that was logged */
 };
 
+/* The supervisor's copy is emptied too. */
+static void
+revoke_token(struct scrape_token *token, const char *reason)
+{
+	token->secret[0] = '\0';
+	accepted_files_set(&token->file, &SLICE_EMPTY, reason);
+}
+
 static enum status
 parse_token(void *context, struct slice content, struct error *err)
 {
@@ -26,11 +34,8 @@ parse_token(void *context, struct slice content, struct error *err)
 
 	if (status == STATUS_OK)
 		secret_keep_token(buffer_slice(&line), 0, token->secret);
-	/* An empty file revokes the token, and its copy too. */
-	if (buffer_size(&line) == 0) {
-		token->secret[0] = '\0';
-		accepted_files_set(&token->file, &content, err->text);
-	}
+	if (buffer_size(&line) == 0)
+		revoke_token(token, err->text);
 	buffer_forget(&line);
 	return status;
 }
@@ -69,6 +74,12 @@ scrape_token_refresh(struct scrape_token *token)
 	if (token == NULL)
 		return;
 	is_read = accepted_files_read(&token->file, &err) == STATUS_OK;
+	if (accepted_files_is_removed(&token->file) && !is_read &&
+	    token->secret[0] != '\0') {
+		revoke_token(token, err.text);
+		accepted_files_report();
+		token->is_unreadable = false;
+	}
 	if (!is_read && !token->is_unreadable)
 		log_event(LOG_WARN, "scrape_token_not_readable",
 		    "text=\"metrics.token_file cannot be read, so %s\" "

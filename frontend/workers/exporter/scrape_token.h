@@ -2,9 +2,9 @@
  * scrape_token - the secret that lets other hosts read the metrics: one line of
  * a file, which is reloaded when it changes.
  *
- * Failure  While the file is missing or malformed, the last accepted token
- *          stays in use. Without one, or once the file is empty, all requests
- *          are denied.
+ * Failure  While the file is malformed or briefly missing, the last accepted
+ *          token stays in use. Without one, or once the file is empty or stays
+ *          missing, all requests are denied.
  */
 #ifndef FRONTEND_WORKERS_EXPORTER_SCRAPE_TOKEN_H
 #define FRONTEND_WORKERS_EXPORTER_SCRAPE_TOKEN_H

@@ -128,7 +128,7 @@ shard_credentials_find_tls(const struct settings *settings, struct buffer *copy)
 	const struct accepted_file file = describe_authority(settings);
 
 	if (file.path != NULL)
-		accepted_files_find(&file, copy);
+		(void)accepted_files_find(&file, copy);
 	return (struct tls_files){.use = TLS_CLIENT,
 	    .authority = file.path,
 	    .copies = {[TLS_AUTHORITY] = buffer_slice(copy)}};
