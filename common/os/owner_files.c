@@ -17,6 +17,7 @@ struct giving {
 	uid_t user;
 	gid_t group;
 	bool links_are_safe;
+	bool is_private; /* the directory is in a store that kvctl has made */
 };
 
 static bool
@@ -28,7 +29,27 @@ has_protected_links(void)
 	return digit[0] == '1';
 }
 
-/* As a server makes it: for its user, and its group to read. */
+static bool
+has_root_mode(int fd, const char *name, mode_t mode)
+{
+	struct stat info;
+
+	return fstatat(fd, name, &info, AT_SYMLINK_NOFOLLOW) == 0 &&
+	    info.st_uid == 0 && info.st_mode == mode;
+}
+
+/*
+ * Returns true for a data directory that root has made with kvctl. Another user
+ * cannot move such a "shard-0" there, which needs the right to write to it.
+ */
+static bool
+is_private_store(int fd)
+{
+	return has_root_mode(fd, "store", S_IFREG | 0600) &&
+	    has_root_mode(fd, "shard-0", S_IFDIR | 0700);
+}
+
+/* As a server makes it, for its user and its group to read; or as kvctl. */
 static bool
 is_ours(const struct giving *giving, const struct stat *info)
 {
@@ -38,8 +59,9 @@ is_ours(const struct giving *giving, const struct stat *info)
 	    info->st_dev != giving->device)
 		return false;
 	if (S_ISDIR(info->st_mode))
-		return mode == 0750;
-	return S_ISREG(info->st_mode) && mode == 0640 &&
+		return mode == 0750 || (giving->is_private && mode == 0700);
+	return S_ISREG(info->st_mode) &&
+	    (mode == 0640 || (giving->is_private && mode == 0600)) &&
 	    (info->st_nlink == 1 || giving->links_are_safe);
 }
 
@@ -55,7 +77,7 @@ give_one(const struct giving *giving, int fd)
 
 /* Takes `fd`, an open folder. */
 static void
-give_content(const struct giving *giving, int fd, unsigned depth)
+give_content(struct giving giving, int fd, unsigned depth)
 {
 	DIR *folder = fdopendir(fd);
 	const struct dirent *entry;
@@ -64,7 +86,9 @@ give_content(const struct giving *giving, int fd, unsigned depth)
 		close(fd);
 		return;
 	}
+	giving.is_private |= is_private_store(fd);
 	while ((entry = readdir(folder)) != NULL) {
+		struct giving of_entry = giving;
 		int flags = O_NOFOLLOW | O_CLOEXEC;
 		int inner;
 
@@ -74,7 +98,8 @@ give_content(const struct giving *giving, int fd, unsigned depth)
 		inner = openat(dirfd(folder), entry->d_name, flags | O_PATH);
 		if (inner < 0)
 			continue;
-		give_one(giving, inner);
+		of_entry.is_private |= is_private_store(inner);
+		give_one(&of_entry, inner);
 		close(inner);
 		inner = depth == 0 ? -1
 				   : openat(dirfd(folder), entry->d_name,
@@ -101,5 +126,5 @@ owner_files_give(const char *folder, uid_t user, gid_t group)
 		return;
 	}
 	giving.device = info.st_dev;
-	give_content(&giving, fd, DEPTH_MAX);
+	give_content(giving, fd, DEPTH_MAX);
 }

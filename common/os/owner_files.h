@@ -9,6 +9,9 @@
  * are therefore not followed, other file systems are not entered, and a file
  * with several hard links is given away only if the kernel forbids linking to
  * other users' files (fs.protected_hardlinks).
+ *
+ * kvctl creates files that only their owner can read. Those are given away only
+ * within a store that root has made that way.
  */
 #ifndef COMMON_OS_OWNER_FILES_H
 #define COMMON_OS_OWNER_FILES_H

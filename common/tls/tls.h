@@ -69,10 +69,10 @@ void tls_close(struct tls *tls);
 /*
  * To be called once a second: reads the files anew when they were written, or
  * have another owner or mode, and nobody writes them any more. *is_new:
- * sessions that begin from now on use them; the others go on, unless their
- * peer's CA has been removed. A failure comes once for what was written: it is
- * no certificate with its key, or peers would refuse it. Then the former ones
- * stay in use, and these are tried again every minute. The authority is
+ * sessions that begin from now on use them; the others continue, unless
+ * their peer's CA has been removed. A failure comes once for what was written:
+ * it is no certificate with its key, or peers would refuse it. Then the former
+ * ones stay in use, and these are tried again every minute. The authority is
  * accepted or refused apart from the certificate and its key, so a failure may
  * come with *is_new.
  */

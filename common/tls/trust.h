@@ -31,7 +31,7 @@ struct trust_check *trust_check_create(struct trust *trust);
 /* Here and below, NULL stands for a session without certificates. */
 void trust_check_close(struct trust_check *check);
 
-/* Returns false, for good, once the CA of the peer's certificate is removed. */
+/* Returns false from the time when the peer's CA has been removed. */
 bool trust_check_holds(struct trust_check *check, const SSL *ssl);
 
 #endif

@@ -37,16 +37,21 @@ struct client {
 };
 
 enum status
-client_log_in(struct client *client, const char *user, const char *secret,
+client_log_in(struct client *client, const struct client_options *options,
     struct frame_reply *out, struct error *err)
 {
 	struct frame_request request = {.opcode = FRAME_OPCODE_AUTH};
 	enum status status;
 
-	if (user != NULL)
-		request.key = slice_of_string(user);
-	request.value = slice_of_string(secret);
+	if (options->user != NULL)
+		request.key = slice_of_string(options->user);
+	request.value = slice_of_string(options->secret);
 	status = client_call(client, &request, out, err);
+	if (out->failure.status == FRAME_STATUS_FORBIDDEN &&
+	    options->other_secret != NULL) {
+		request.value = slice_of_string(options->other_secret);
+		status = client_call(client, &request, out, err);
+	}
 	if (out->failure.status == FRAME_STATUS_UNKNOWN_OPCODE)
 		return error_set(err, STATUS_VERSION,
 		    "the server's release does not support users");
@@ -121,8 +126,7 @@ client_open(const struct client_options *options, struct client **out,
 		return status;
 	client = client_create(connection, options);
 	if (options->secret != NULL)
-		status = client_log_in(
-		    client, options->user, options->secret, &reply, err);
+		status = client_log_in(client, options, &reply, err);
 	if (status == STATUS_OK)
 		*out = client;
 	else

@@ -52,6 +52,7 @@ struct client_options {
 	/* Logs in, if there is a secret; without a user by a token. */
 	const char *user;
 	const char *secret;
+	const char *other_secret; /* tried if that is refused; may be NULL */
 	/*
 	 * TLS, with who signed the server's certificate: a PEM file, or "" for
 	 * the authorities of the system. NULL: it speaks in the clear.
@@ -89,11 +90,12 @@ struct slice client_user_of(const struct client_options *options);
 void client_close(struct client *client);
 
 /*
- * Logs in, as client_open() does with a secret. `user` may be NULL; a refusal
- * is in out->failure.
+ * Logs in with the user and the secrets of the options, as client_open() does.
+ * A refusal is in out->failure.
  */
-enum status client_log_in(struct client *client, const char *user,
-    const char *secret, struct frame_reply *out, struct error *err) MUST_CHECK;
+enum status
+client_log_in(struct client *client, const struct client_options *options,
+    struct frame_reply *out, struct error *err) MUST_CHECK;
 
 /* For each reply that is waited for from now on. */
 void client_set_timeout(struct client *client, uint64_t timeout_ms);

@@ -258,8 +258,8 @@ connect_client(const struct call *call, struct failover *nodes)
 		return status;
 	}
 	if (options->secret != NULL &&
-	    client_log_in(nodes->own_client, options->user, options->secret,
-		call->out, call->err) != STATUS_OK) {
+	    client_log_in(nodes->own_client, options, call->out, call->err) !=
+		STATUS_OK) {
 		disconnect_nodes(call->failover, nodes);
 		call->out->failure.text = SLICE_EMPTY;
 		return call->err->code;

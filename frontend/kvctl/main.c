@@ -13,12 +13,15 @@
  * Exit codes  kvctl.h; `kvctl --help` prints them.
  */
 #include "common/log/streams.h"
+#include "frontend/kvctl/cli/privacy.h"
 #include "frontend/kvctl/follow/follow_persist.h"
 #include "frontend/kvctl/cli/kvctl.h"
 
 int
 main(int argc, char **argv)
 {
+	privacy_hide_logins(argc, argv);
+	privacy_set_umask(true);
 	streams_open();
 	if (follow_persist_is_wanted(argc, argv))
 		return follow_persist_run(kvctl_run, argc, argv);

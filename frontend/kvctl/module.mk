@@ -22,7 +22,7 @@ $(call library,frontend/kvctl,\
     follow/follow_check.c follow/follow_rivals.c follow/follow_schedule.c \
     cli/amount_text.c cli/arguments.c cli/kvctl.c cli/output.c cli/progress.c \
     cli/connections_text.c \
-    cli/secret_file.c cli/switch_answer.c cli/time_text.c cli/verbs.c \
+    cli/privacy.c cli/secret_file.c cli/switch_answer.c cli/time_text.c cli/verbs.c \
     cluster/cluster.c cluster/cluster_advice.c cluster/cluster_drain.c \
     cluster/cluster_recover.c cluster/cluster_upgrade.c cluster/cluster_verbs.c \
     connect/client_config.c connect/control.c connect/node_client.c \

@@ -121,6 +121,7 @@ copy_rest(const char *data_directory, const char *journal, struct error *err)
 	struct journal_copied copied = {.has_more = true};
 	char target[PATH_BYTES_MAX];
 	struct journal_copy *copy;
+	mode_t mask;
 
 	journal_copy_target(fs, journal, target);
 	if (target[0] == '\0' || !path_exists(target))
@@ -130,11 +131,14 @@ copy_rest(const char *data_directory, const char *journal, struct error *err)
 		    journal);
 	if (timeline_check(data_directory, journal, target, err) != STATUS_OK)
 		return err->code;
+	/* The files are the node's, and give_back() needs its modes. */
+	mask = umask(0027);
 	copy = journal_copy_create(fs, journal, target);
 	err->code = STATUS_OK;
 	while (err->code == STATUS_OK && copied.has_more)
 		err->code = journal_copy_step(copy, &copied, err);
 	journal_copy_close(copy);
+	umask(mask);
 	give_back(target);
 	give_back(journal);
 	return err->code;

@@ -62,7 +62,7 @@ backup_stream_begin(const struct backup_stream *stream,
 		    "%.80s...: the name is too long", name);
 	header.magic[7] = '0';
 	snprintf(header.mode, sizeof(header.mode), "%07o",
-	    type == BACKUP_STREAM_FOLDER ? 0750u : 0640u);
+	    type == BACKUP_STREAM_FOLDER ? 0700u : 0600u);
 	snprintf(header.uid, sizeof(header.uid), "%07o", 0u);
 	snprintf(header.gid, sizeof(header.gid), "%07o", 0u);
 	snprintf(

@@ -8,6 +8,7 @@
 #include "common/os/owner.h"
 #include "frontend/kvctl/backup/backup_bucket.h"
 #include "frontend/kvctl/backup/backup_report.h"
+#include "frontend/kvctl/cli/privacy.h"
 #include "frontend/kvctl/s3/s3_client.h"
 #include "storaged/backup/backup_check.h"
 #include "storaged/backup/backup_copy.h"
@@ -118,6 +119,7 @@ create_as_stream(const struct backup_source *source, const struct pace *pace,
 	    .pace = *pace,
 	    .check_table = backup_check_table};
 
+	privacy_protect_output();
 	backup_name(source->made_ms, name);
 	if (backup_check(copy.from, BACKUP_CHECK_MANIFEST, err) != STATUS_OK ||
 	    backup_copy_run(&copy, err) != STATUS_OK)

@@ -9,6 +9,7 @@
 
 #include "common/base/mem.h"
 #include "frontend/kvctl/cli/arguments.h"
+#include "frontend/kvctl/cli/privacy.h"
 
 #define ANSWER_BYTES_MAX 100
 #define COMMAND_WORDS_MAX 256
@@ -49,6 +50,7 @@ switch_question_ask(struct switch_question *question, const struct kvctl *kvctl)
 	question->pid = fork();
 	if (question->pid != 0)
 		return;
+	privacy_set_umask(false);
 	execl("/bin/sh", "sh", "-c", question->command, (char *)NULL);
 	exec_words(question->command);
 	_exit(127);

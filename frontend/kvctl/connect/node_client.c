@@ -8,6 +8,8 @@
 #include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/os/sleep.h"
+#include "frontend/access/secret.h"
+#include "frontend/access/secret_line.h"
 #include "frontend/client/failover.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/arguments.h"
@@ -27,6 +29,7 @@ struct node_client {
 	struct client_config config;
 	struct failover nodes;
 	struct buffer secret; /* with a NUL; empty: there is none */
+	struct buffer trimmed_secret;
 	bool is_told; /* which endpoint is meant */
 	bool is_operator; /* it has tried to be */
 };
@@ -230,6 +233,14 @@ set_options(struct node_client *node)
 		return;
 	options->user = client_config_text(config, CLIENT_USER);
 	options->secret = (const char *)buffer_slice(&node->secret).data;
+	options->other_secret =
+	    secret_line_copy_trimmed(options->secret, &node->trimmed_secret);
+	/* No token was ever stored with blanks. */
+	if (options->other_secret != NULL &&
+	    secret_is_token(slice_of_string(options->other_secret))) {
+		options->secret = options->other_secret;
+		options->other_secret = NULL;
+	}
 }
 
 static enum status
@@ -355,6 +366,7 @@ node_client_close(struct node_client *node)
 		return;
 	failover_deinit(&node->nodes);
 	buffer_forget(&node->secret);
+	buffer_forget(&node->trimmed_secret);
 	client_config_deinit(&node->config);
 	mem_free(node);
 }

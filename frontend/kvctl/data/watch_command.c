@@ -11,6 +11,7 @@
 
 #include "common/base/buffer.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/cli/privacy.h"
 #include "frontend/protocol/frame_event.h"
 #include "frontend/protocol/frame_format.h"
 
@@ -102,7 +103,9 @@ run(const char *command, struct slice value)
 		return -1;
 	posix_spawn_file_actions_init(&actions);
 	posix_spawn_file_actions_adddup2(&actions, fd, STDIN_FILENO);
+	privacy_set_umask(false);
 	error = posix_spawn(&pid, "/bin/sh", &actions, NULL, words, environ);
+	privacy_set_umask(true);
 	posix_spawn_file_actions_destroy(&actions);
 	close(fd);
 	if (error != 0) {

@@ -14,6 +14,7 @@
 #include "common/types/json/value_json.h"
 #include "config/value.h"
 #include "frontend/kvctl/cli/arguments.h"
+#include "frontend/kvctl/cli/privacy.h"
 #include "frontend/kvctl/db/cluster_log.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
@@ -211,6 +212,7 @@ kvctl_db_dump(const struct kvctl *kvctl)
 	struct error err;
 	enum status status;
 
+	privacy_protect_output();
 	if (limit != NULL &&
 	    (value_parse_count(limit, &options.limit, &err) != STATUS_OK ||
 		options.limit == 0))

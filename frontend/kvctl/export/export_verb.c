@@ -13,6 +13,7 @@
 #include "frontend/kvctl/cli/amount_text.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/cli/privacy.h"
 #include "frontend/kvctl/cli/temporary_file.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/export/export_redis.h"
@@ -280,6 +281,8 @@ run(struct export *export)
 		node_client_nodes(&export->shards.shards[0].kvctl), &err) !=
 	    STATUS_OK)
 		return kvctl_fail(&err);
+	if (strcmp(export->path, "-") == 0)
+		privacy_protect_output();
 	status = export_target_open(&export->writer.target, export->path,
 	    continues ? &last_line : NULL, &err);
 	if (status == STATUS_OK)

@@ -25,6 +25,15 @@ node_link_deinit(struct node_link *link)
 	failover_deinit(&link->nodes);
 }
 
+static enum status
+log_in(struct redis_client *client, const struct client_options *options,
+    const char *secret, struct error *err)
+{
+	redis_client_send_with(client,
+	    WORDS(client_user_of(options), slice_of_string(secret)), "AUTH");
+	return redis_server_expect(client, 1, err);
+}
+
 enum status
 node_link_open(const struct client_options *options, struct redis_client **out,
     struct error *err)
@@ -37,10 +46,9 @@ node_link_open(const struct client_options *options, struct redis_client **out,
 	*out = redis_client_of(connection, options->timeout_ms, true);
 	if (options->secret == NULL)
 		return STATUS_OK;
-	redis_client_send_with(*out,
-	    WORDS(client_user_of(options), slice_of_string(options->secret)),
-	    "AUTH");
-	if (redis_server_expect(*out, 1, err) == STATUS_OK)
+	if (log_in(*out, options, options->secret, err) == STATUS_OK ||
+	    (options->other_secret != NULL &&
+		log_in(*out, options, options->other_secret, err) == STATUS_OK))
 		return STATUS_OK;
 	disconnect(out);
 	return err->code;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/text.h"
+#include "frontend/access/secret_line.h"
 #include "frontend/client/connection.h"
 #include "frontend/kvctl/migration/cluster_layout.h"
 #include "frontend/kvctl/migration/redis_address.h"
@@ -13,20 +14,17 @@
 #define LOOKUP_MS 2000
 
 static enum status
-log_in(struct redis_client *client, const struct redis_address *address,
-    struct error *err)
+send_login(struct redis_client *client, const struct redis_address *address,
+    const char *password, struct error *err)
 {
 	struct slice words[3] = {slice_of_string("AUTH")};
 	const struct redis_reply *reply;
 	size_t count = 1;
 
-	if (buffer_size(&address->password) == 0)
-		return STATUS_OK;
 	if (buffer_size(&address->user) > 0)
 		words[count++] =
 		    slice_of_string((char *)buffer_slice(&address->user).data);
-	words[count++] =
-	    slice_of_string((char *)buffer_slice(&address->password).data);
+	words[count++] = slice_of_string(password);
 	redis_client_send(client, words, count);
 	if (redis_client_receive(client, &reply, err) != STATUS_OK)
 		return err->code;
@@ -35,6 +33,25 @@ log_in(struct redis_client *client, const struct redis_address *address,
 		    "%s refuses the login: %.*s", address->endpoint,
 		    (int)reply->text.size, (const char *)reply->text.data);
 	return STATUS_OK;
+}
+
+static enum status
+log_in(struct redis_client *client, const struct redis_address *address,
+    struct error *err)
+{
+	const char *password =
+	    (const char *)buffer_slice(&address->password).data;
+	struct buffer trimmed = {0};
+	enum status status;
+
+	if (buffer_size(&address->password) == 0)
+		return STATUS_OK;
+	status = send_login(client, address, password, err);
+	password = secret_line_copy_trimmed(password, &trimmed);
+	if (status == STATUS_INVALID && password != NULL)
+		status = send_login(client, address, password, err);
+	buffer_forget(&trimmed);
+	return status;
 }
 
 static enum status

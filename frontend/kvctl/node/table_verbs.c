@@ -12,6 +12,7 @@
 #include "common/os/path.h"
 #include "common/os/random.h"
 #include "common/os/sleep.h"
+#include "frontend/kvctl/cli/privacy.h"
 #include "frontend/kvctl/connect/control.h"
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/kvctl.h"
@@ -128,6 +129,7 @@ kvctl_checkpoint(const struct kvctl *kvctl)
 		json_decref(made);
 		return kvctl_fail(&err);
 	}
+	privacy_protect_directory(target);
 	if (!kvctl->is_json)
 		printf("%s: %lld tables, %lld bytes, up to sequence %lld\n",
 		    target, field_number(made, "tables"),

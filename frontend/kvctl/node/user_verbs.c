@@ -16,10 +16,12 @@
 #include "common/os/usable_memory.h"
 #include "config/value.h"
 #include "frontend/access/secret.h"
+#include "frontend/access/secret_line.h"
 #include "frontend/access/user.h"
 #include "frontend/access/user_change.h"
 #include "frontend/access/user_options.h"
 #include "frontend/kvctl/cli/arguments.h"
+#include "frontend/kvctl/cli/privacy.h"
 #include "frontend/kvctl/connect/node_client.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/kvctl/cli/secret_file.h"
@@ -91,22 +93,40 @@ check_opposites(const struct kvctl *kvctl)
 	return EXIT_DONE;
 }
 
+static void
+add_password(struct change *change, struct slice password)
+{
+	struct buffer rule = {0};
+
+	buffer_append_byte(&rule, '>');
+	buffer_append_slice(&rule, password);
+	sized_append(&change->rules, buffer_slice(&rule));
+	buffer_forget(&rule);
+}
+
+/* A person omits the blanks around a password, but "$(cat FILE)" keeps them. */
 static enum exit_code
 take_password(const char *file, struct change *change)
 {
-	struct buffer rule = {0};
+	struct buffer line = {0};
+	struct slice trimmed;
 	struct error err;
-	enum status status;
 
-	buffer_append_byte(&rule, '>');
-	status = secret_file_read(file, "New password", &rule, &err);
-	if (status == STATUS_OK) {
-		rule.end--; /* the NUL */
-		sized_append(&change->rules, buffer_slice(&rule));
+	if (secret_file_read(file, "New password", &line, &err) != STATUS_OK) {
+		buffer_forget(&line);
+		return kvctl_say(EXIT_MISUSED, "%s", err.text);
 	}
-	buffer_forget(&rule);
-	return status == STATUS_OK ? EXIT_DONE
-				   : kvctl_say(EXIT_MISUSED, "%s", err.text);
+	line.end--; /* the NUL */
+	trimmed = secret_line_trim(buffer_slice(&line));
+	add_password(change, trimmed);
+	if (trimmed.size < buffer_size(&line)) {
+		add_password(change, buffer_slice(&line));
+		fprintf(stderr,
+		    "kvctl: note: the password has blanks around it, so it is "
+		    "added as two secrets, with and without them\n");
+	}
+	buffer_forget(&line);
+	return EXIT_DONE;
 }
 
 static enum exit_code
@@ -449,6 +469,7 @@ kvctl_token_create(const struct kvctl *kvctl)
 	buffer_deinit(&change.rules);
 	if (code != EXIT_DONE)
 		return code;
+	privacy_protect_output();
 	if (kvctl->is_json)
 		output_json(json_pack("{s:s,s:s,s:s}", "user", kvctl->words[0],
 		    "name", name, "token", token));

@@ -7,6 +7,7 @@
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/cli/privacy.h"
 #include "frontend/kvctl/db/db_verbs.h"
 #include "frontend/kvctl/shard_backup/backup_sets.h"
 
@@ -81,10 +82,14 @@ restore_shards_restore(const struct restore_act *act, const char *directory)
 	char progress[PATH_BYTES_MAX];
 	char target[PATH_BYTES_MAX];
 	char moment[TIME_TEXT_BYTES];
+	enum status status;
 	struct error err;
 
-	if (directory_create(file_system_real(), directory, 0755, &err) !=
-	    STATUS_OK)
+	/* The shards in it are private, and may belong to different users. */
+	privacy_set_umask(false);
+	status = directory_create(file_system_real(), directory, 0755, &err);
+	privacy_set_umask(true);
+	if (status != STATUS_OK)
 		return kvctl_refuse(&err);
 	if (store_has(directory, STORE_IDENTITY_NAME))
 		return kvctl_say(EXIT_REFUSED,

@@ -3,6 +3,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/os/clock.h"
+#include "common/os/owner.h"
 #include "common/os/sleep.h"
 #include "frontend/kvctl/restore/backup_tar.h"
 #include "frontend/kvctl/restore/history.h"
@@ -107,11 +108,13 @@ parse_values(struct run *run, struct error *err)
 	return parse_archive(run, err);
 }
 
+/* The unpacked tables get the owner of the target, and are linked into it. */
 static enum status
 unpack_tar(struct run *run, struct error *err)
 {
 	if (run->target != NULL &&
 	    (restore_target_open(&run->open, err) != STATUS_OK ||
+		owner_give(run->target, NULL, err) != STATUS_OK ||
 		restore_target_sweep(run->target, NULL, NULL, err) !=
 		    STATUS_OK))
 		return err->code;

@@ -53,7 +53,7 @@ resp_log_in(struct resp_call *call, struct slice name, struct slice secret)
 
 /*
  * A token names its user. Some clients ignore the error that no password is
- * configured, and would go on with all rights.
+ * configured, and would continue with all rights.
  */
 static bool
 is_login_by_token(const struct resp_call *call, struct slice secret)

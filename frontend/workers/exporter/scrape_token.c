@@ -33,7 +33,8 @@ parse_token(void *context, struct slice content, struct error *err)
 	enum status status = secret_line_take(token->path, content, &line, err);
 
 	if (status == STATUS_OK)
-		secret_keep_token(buffer_slice(&line), 0, token->secret);
+		secret_keep_token(
+		    secret_line_trim(buffer_slice(&line)), 0, token->secret);
 	if (buffer_size(&line) == 0)
 		revoke_token(token, err->text);
 	buffer_forget(&line);
@@ -100,7 +101,8 @@ scrape_token_allows(const struct scrape_token *token, struct slice field)
 	if (token == NULL || token->secret[0] == '\0')
 		return false;
 	allows = http_credentials_take(field, &credentials) &&
-	    secret_matches(slice_of_string(token->secret), credentials.secret);
+	    secret_matches(slice_of_string(token->secret),
+		secret_line_trim(credentials.secret));
 	buffer_forget(&credentials.memory);
 	return allows;
 }

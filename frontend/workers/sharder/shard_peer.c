@@ -9,6 +9,7 @@
 #include "common/os/path.h"
 #include "common/tls/tls.h"
 #include "common/worker/settings.h"
+#include "frontend/access/secret_line.h"
 #include "frontend/client/client.h"
 #include "frontend/client/connection.h"
 #include "frontend/client/moment.h"
@@ -84,19 +85,24 @@ log_in(
 {
 	const char *user = settings_string(settings, "shards_user");
 	enum shard_problem problem = SHARD_LOGIN_REFUSED;
+	struct client_options login = {.user = user};
 	struct buffer password = {0};
+	struct buffer trimmed = {0};
 	struct frame_reply reply;
 
 	if (shard_credentials_read_password(settings, &password, err) ==
 	    STATUS_OK) {
 		buffer_append_byte(&password, '\0');
-		problem = client_log_in(client, user,
-			      (const char *)buffer_slice(&password).data,
-			      &reply, err) == STATUS_OK
+		login.secret = (const char *)buffer_slice(&password).data;
+		login.other_secret =
+		    secret_line_copy_trimmed(login.secret, &trimmed);
+		problem =
+		    client_log_in(client, &login, &reply, err) == STATUS_OK
 		    ? SHARD_REACHED
 		    : classify_failure(client, err);
 	}
 	buffer_forget(&password);
+	buffer_forget(&trimmed);
 	if (problem == SHARD_LOGIN_REFUSED)
 		error_wrap(err, "login as %s (shards.user)", user);
 	return problem;

@@ -77,6 +77,30 @@ what_a_server_has_made_is_given_and_nothing_else(void)
 }
 
 static void
+a_private_store_is_given_but_no_other_private_file(void)
+{
+	static const char *const folders[] = {"set", "set/keys", "set/data",
+	    "set/data/shard-0", "set/data/shard-0/tables"};
+
+	scratch_init(&scratch);
+	for (size_t i = 0; i < sizeof(folders) / sizeof(folders[0]); i++)
+		CU_ASSERT_EQUAL(
+		    mkdir(scratch_path(&scratch, folders[i]), 0700), 0);
+	make("set/store", 0600);
+	make("set/keys/secret", 0600);
+	make("set/data/store", 0600);
+	make("set/data/shard-0/tables/1", 0600);
+	owner_files_give(scratch_path(&scratch, "set"), USER, GROUP);
+	CU_ASSERT_TRUE(is_given("set/data"));
+	CU_ASSERT_TRUE(is_given("set/data/store"));
+	CU_ASSERT_TRUE(is_given("set/data/shard-0/tables/1"));
+	CU_ASSERT_FALSE(is_given("set/store"));
+	CU_ASSERT_FALSE(is_given("set/keys"));
+	CU_ASSERT_FALSE(is_given("set/keys/secret"));
+	scratch_deinit(&scratch);
+}
+
+static void
 a_new_folder_belongs_to_whom_that_around_it_does(void)
 {
 	char source[PATH_BYTES_MAX];
@@ -115,6 +139,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(what_a_server_has_made_is_given_and_nothing_else),
+	    SUITE_CASE(a_private_store_is_given_but_no_other_private_file),
 	    SUITE_CASE(a_new_folder_belongs_to_whom_that_around_it_does),
 	};
 
