@@ -297,16 +297,16 @@ cluster:
   # How long a write waits for a quorum before its outcome is reported as
   # unknown.
   write_timeout: 5s
-  # PEM file: certificate for this node's name; none: no TLS between nodes. For
-  # mutual TLS, also set cluster.tls_key and cluster.tls_authority. Renewed
-  # files are reloaded automatically.
+  # PEM file: certificate for this node's name; none: the cluster key secures
+  # the links. Also set cluster.tls_key and cluster.tls_authority. Renewed files
+  # are reloaded automatically.
   tls_certificate: none
   # PEM file: the certificate's private key.
   tls_key: none
   # PEM file: the CA that signed the peers' certificates.
   tls_authority: none
-  # Whether peers must use TLS once this node has a certificate. Use no while a
-  # cluster switches to TLS. Values: yes, no.
+  # Whether peers need certificates once this node has one. Use no while a
+  # cluster switches to certificates. Values: yes, no.
   tls_required: yes
   # Bytes per second of each node's data that are compared with the other nodes;
   # 0: off.

@@ -30,6 +30,9 @@
 #define MADV_COLLAPSE 25
 #endif
 
+#define SHARED_MODE 0640
+#define PRIVATE_MODE 0600
+
 struct file {
 	struct file_system *fs; /* borrowed */
 	int fd;
@@ -38,10 +41,10 @@ struct file {
 };
 
 static enum status
-open_as(struct file_system *fs, const char *path, int flags, struct file **out,
-    struct error *err)
+open_with_mode(struct file_system *fs, const char *path, int flags, mode_t mode,
+    struct file **out, struct error *err)
 {
-	int fd = fs->open(fs, path, flags, 0640);
+	int fd = fs->open(fs, path, flags, mode);
 	struct file *file;
 
 	*out = NULL;
@@ -59,6 +62,13 @@ open_as(struct file_system *fs, const char *path, int flags, struct file **out,
 	file->path = mem_dup_string(path);
 	*out = file;
 	return STATUS_OK;
+}
+
+static enum status
+open_as(struct file_system *fs, const char *path, int flags, struct file **out,
+    struct error *err)
+{
+	return open_with_mode(fs, path, flags, SHARED_MODE, out, err);
 }
 
 enum status
@@ -491,8 +501,8 @@ fail:
 
 /* Writes a new file under a passing name, and gives it its own. */
 static enum status
-put(struct file_system *fs, const char *path, struct slice bytes, bool syncs,
-    struct error *err)
+put(struct file_system *fs, const char *path, struct slice bytes, mode_t mode,
+    bool syncs, struct error *err)
 {
 	char passing[PATH_BYTES_MAX];
 	struct file *file;
@@ -500,7 +510,8 @@ put(struct file_system *fs, const char *path, struct slice bytes, bool syncs,
 	enum status status;
 
 	CHECK(size > 0 && size < PATH_BYTES_MAX);
-	if (file_create(fs, passing, &file, err) != STATUS_OK)
+	if (open_with_mode(fs, passing, O_RDWR | O_CREAT | O_TRUNC, mode, &file,
+		err) != STATUS_OK)
 		return err->code;
 	status = file_write_at(file, 0, bytes, err);
 	if (status == STATUS_OK && syncs)
@@ -514,12 +525,12 @@ enum status
 file_put(struct file_system *fs, const char *path, struct slice bytes,
     struct error *err)
 {
-	return put(fs, path, bytes, false, err);
+	return put(fs, path, bytes, SHARED_MODE, false, err);
 }
 
-enum status
-file_replace(struct file_system *fs, const char *path, struct slice bytes,
-    struct error *err)
+static enum status
+replace(struct file_system *fs, const char *path, struct slice bytes,
+    mode_t mode, struct error *err)
 {
 	char directory[PATH_BYTES_MAX];
 	const char *slash = strrchr(path, '/');
@@ -527,9 +538,23 @@ file_replace(struct file_system *fs, const char *path, struct slice bytes,
 	snprintf(directory, sizeof(directory), "%.*s",
 	    slash == NULL ? 1 : (int)(slash - path),
 	    slash == NULL ? "." : path);
-	if (put(fs, path, bytes, true, err) != STATUS_OK)
+	if (put(fs, path, bytes, mode, true, err) != STATUS_OK)
 		return err->code;
 	return directory_sync(fs, directory[0] == '\0' ? "/" : directory, err);
+}
+
+enum status
+file_replace(struct file_system *fs, const char *path, struct slice bytes,
+    struct error *err)
+{
+	return replace(fs, path, bytes, SHARED_MODE, err);
+}
+
+enum status
+file_replace_private(struct file_system *fs, const char *path,
+    struct slice bytes, struct error *err)
+{
+	return replace(fs, path, bytes, PRIVATE_MODE, err);
 }
 
 enum status

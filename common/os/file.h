@@ -181,8 +181,12 @@ enum status file_read_whole(struct file_system *fs, const char *path,
 enum status file_replace(struct file_system *fs, const char *path,
     struct slice bytes, struct error *err) MUST_CHECK;
 
+/* Like file_replace(), but the file's group cannot read it. */
+enum status file_replace_private(struct file_system *fs, const char *path,
+    struct slice bytes, struct error *err) MUST_CHECK;
+
 /*
- * The same without a sync, for what need not outlive the machine's memory:
+ * As file_replace() without a sync, for what need not outlive a power loss:
  * whoever opens `path` finds the old file or the new, and no half of one.
  */
 enum status file_put(struct file_system *fs, const char *path,

@@ -10,6 +10,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/tls/credentials.h"
+#include "common/tls/tls_private.h"
 #include "common/tls/trust.h"
 
 /* What one record of TLS holds. */
@@ -57,18 +58,6 @@ struct reading {
 	struct buffer contents[TLS_FILE_COUNT];
 	struct error errors[TLS_FILE_COUNT];
 	unsigned changed; /* unreadable, or not what is in use */
-};
-
-struct tls_session {
-	enum tls_use use;
-	SSL *ssl;
-	BIO *input; /* both are the ssl's, and in memory */
-	BIO *output;
-	struct trust_check *check; /* changes even in a const session */
-	/* Of the record that is arriving: */
-	unsigned header_bytes; /* that have arrived; 0 once it is complete */
-	uint16_t missing_bytes; /* of its body */
-	bool has_failed;
 };
 
 static void
@@ -408,18 +397,27 @@ expect(struct tls_session *session, const char *name)
 }
 
 struct tls_session *
-tls_session_create(const struct tls *tls, const char *server_name)
+tls_session_of_context(SSL_CTX *context, enum tls_use use)
 {
 	struct tls_session *session = mem_new(sizeof(*session));
 
-	session->use = tls->files.use;
-	session->check = trust_check_create(tls->trust);
-	session->ssl = SSL_new(tls->credentials.context);
+	session->use = use;
+	session->ssl = SSL_new(context);
 	session->input = BIO_new(BIO_s_mem());
 	session->output = BIO_new(BIO_s_mem());
 	CHECK(session->ssl != NULL && session->input != NULL &&
 	    session->output != NULL);
 	SSL_set_bio(session->ssl, session->input, session->output);
+	return session;
+}
+
+struct tls_session *
+tls_session_create(const struct tls *tls, const char *server_name)
+{
+	struct tls_session *session =
+	    tls_session_of_context(tls->credentials.context, tls->files.use);
+
+	session->check = trust_check_create(tls->trust);
 	if (server_name != NULL) {
 		SSL_set_connect_state(session->ssl);
 		expect(session, server_name);
@@ -475,8 +473,9 @@ is_waiting(const struct tls_session *session, int result)
 
 static const char *const advice[] = {
     [TLS_NODES] =
-	"no TLS session between the two nodes: each needs a certificate for "
-	"its own name, signed by a CA that the other trusts (cluster.tls_...)",
+	"no TLS session between the two nodes: if one has a certificate, each "
+	"needs one for its own name, signed by a CA that the other trusts "
+	"(cluster.tls_...)",
     [TLS_SERVER] = "no TLS session with this client",
     [TLS_CLIENT] =
 	"no TLS session with this server: its certificate must match the "

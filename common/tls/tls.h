@@ -19,6 +19,9 @@
 #include "common/base/slice.h"
 #include "common/base/status.h"
 
+/* The size of a key of tls_psk.h. */
+#define TLS_PSK_BYTES 32
+
 /* For which connections they are. */
 enum tls_use {
 	TLS_NODES,

@@ -125,6 +125,11 @@ check_release(const struct admin_actions *actions,
 			return error_set(err, STATUS_CONFLICT,
 			    "%s " VERSION_TOO_OLD_TEXT, request->name,
 			    stranger->software);
+		if (stranger->is_plaintext)
+			return error_set(err, STATUS_CONFLICT,
+			    "%s runs %s, which cannot authenticate itself: "
+			    "upgrade it to this release first",
+			    request->name, stranger->software);
 		if ((writes_features(actions->writes) &
 			~hello_release_features(stranger->software)) != 0)
 			return error_set(err, STATUS_CONFLICT,
@@ -157,6 +162,7 @@ change(const struct admin_actions *actions,
 	struct replicator *replicator = actions->replicator;
 	struct configuration next;
 	struct change_view view;
+	enum change plan;
 
 	if (status->role != REPLICATOR_LEADER)
 		return error_set(
@@ -165,13 +171,13 @@ change(const struct admin_actions *actions,
 	    check_release(actions, request, err) != STATUS_OK)
 		return err->code;
 	admin_actions_view(replicator, status, &view);
-	switch (change_plan(&view, request, &next, err)) {
-	case CHANGE_DONE:
-		return STATUS_OK;
+	plan = change_plan(&view, request, &next, err);
+	switch (plan) {
 	case CHANGE_REFUSED:
 		return err->code;
 	case CHANGE_LEADER:
 		return hand_over(replicator, err);
+	case CHANGE_DONE:
 	case CHANGE_WAIT:
 		break;
 	case CHANGE_MEMBERS:
@@ -185,6 +191,8 @@ change(const struct admin_actions *actions,
 	if (request->address[0] != '\0')
 		replicator_meet(
 		    replicator, request->id, request->name, request->address);
+	if (plan == CHANGE_DONE)
+		return STATUS_OK;
 	return error_set(err, STATUS_UNKNOWN,
 	    "the change is in the leader's log, but not committed yet");
 }

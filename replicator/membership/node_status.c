@@ -309,6 +309,13 @@ node_status_report(const struct node_status *status, struct buffer *json)
 	    catch_up_is_done(&status->catch_up), json);
 }
 
+bool
+node_status_is_current(const struct node_status *status)
+{
+	return status->leaderless_ms == 0 &&
+	    catch_up_is_done(&status->catch_up);
+}
+
 void
 node_status_close(struct node_status *status)
 {

@@ -50,6 +50,9 @@ void node_status_on_role(struct node_status *status);
 /* Appends a JSON object. */
 void node_status_report(const struct node_status *status, struct buffer *json);
 
+/* Returns true if the node has a leader, and has caught up with it. */
+bool node_status_is_current(const struct node_status *status);
+
 /* Call after replicator_close(), which ends a pending read. NULL is allowed. */
 void node_status_close(struct node_status *status);
 

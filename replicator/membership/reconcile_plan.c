@@ -50,7 +50,7 @@ plan_join(const struct reconcile_input *input, const struct stranger *node,
 	const struct server *old =
 	    configuration_find_name(&view->now, node->name);
 
-	if (!name_set_has(input->listed, node->name) ||
+	if (!node->is_admitted || !name_set_has(input->listed, node->name) ||
 	    configuration_find(&view->now, node->id) != NULL)
 		return false;
 	/* The node would refuse to give up data that only it has. */

@@ -12,9 +12,6 @@
 
 #include "common/base/check.h"
 #include "common/base/failure_timeout.h"
-#include "common/codec/sealed.h"
-#include "common/os/file.h"
-#include "common/os/small_file.h"
 #include "replicator/node/replicator_private.h"
 
 /* How often members are told of each other, in ticks. */
@@ -121,17 +118,43 @@ add(struct replicator *replicator, const char *name, const char *address,
 }
 
 enum status
-contacts_add_listed(struct replicator *replicator, const char *name,
-    const char *address, size_t *number, struct error *err)
+contacts_list(
+    struct replicator *replicator, const struct peer *peer, struct error *err)
 {
-	struct contact *contact;
+	struct contact *contact = find_name(replicator, peer->name);
+	char address[sizeof(contact->listed)];
 
-	if (add(replicator, name, address, &contact, err) != STATUS_OK)
+	snprintf(address, sizeof(address),
+	    strchr(peer->address.host, ':') != NULL ? "[%s]:%u" : "%s:%u",
+	    peer->address.host, peer->address.port);
+	if (contact != NULL && strcmp(contact->listed, address) == 0)
+		return STATUS_OK;
+	if (contact == NULL ? add(replicator, peer->name, address, &contact,
+				  err) != STATUS_OK
+			    : transport_set_peer_address(replicator->transport,
+				  number_of(replicator, contact), address,
+				  err) != STATUS_OK)
 		return err->code;
-	CHECK(strlen(address) < sizeof(contact->listed));
-	memcpy(contact->listed, address, strlen(address) + 1);
-	*number = number_of(replicator, contact);
+	memcpy(contact->listed, address, sizeof(address));
+	/* The operator has replaced these. */
+	contact->heard[0] = contact->reached[0] = '\0';
+	contact->is_at_heard = false;
 	return STATUS_OK;
+}
+
+static void
+clear(struct contact *contact)
+{
+	buffer_deinit(&contact->trouble);
+	key_taker_deinit(&contact->taker);
+	*contact = (struct contact){.is_used = false};
+}
+
+/* Bootstrap refers to the peers of the start by their numbers. */
+static bool
+is_bootstraps(const struct replicator *replicator, size_t number)
+{
+	return number < replicator->options.peers->count;
 }
 
 static void
@@ -140,8 +163,40 @@ drop(struct replicator *replicator, struct contact *contact)
 	log_event(LOG_INFO, "peer_forgotten", "peer=%s", contact->name);
 	transport_remove_peer(
 	    replicator->transport, number_of(replicator, contact));
-	buffer_deinit(&contact->trouble);
-	*contact = (struct contact){.is_used = false};
+	clear(contact);
+}
+
+/* The node stays known at its address while it is a member. */
+static void
+unlist(struct contact *contact)
+{
+	if (!contact->is_at_heard)
+		memcpy(contact->heard, contact->listed, sizeof(contact->heard));
+	contact->listed[0] = '\0';
+}
+
+void
+replicator_relist(struct replicator *replicator, const struct peers *peers)
+{
+	struct name_set names;
+	struct error err;
+
+	peers_names(peers, replicator->name, &names);
+	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
+		struct contact *contact = &replicator->contacts[i];
+
+		if (contact->listed[0] != '\0' &&
+		    !name_set_has(&names, contact->name))
+			unlist(contact);
+	}
+	for (size_t i = 0; i < peers->count; i++)
+		if (contacts_list(replicator, &peers->peers[i], &err) !=
+		    STATUS_OK)
+			log_event(LOG_WARN, "peer_address",
+			    "peer=%s error=\"%s\"", peers->peers[i].name,
+			    err.text);
+	if (replicator->core != NULL)
+		contacts_update(replicator);
 }
 
 /* If it goes again and still asks, that is to be heard anew. */
@@ -172,7 +227,8 @@ contacts_update(struct replicator *replicator)
 		if (!contact->is_used || index < contact->roster_index)
 			continue;
 		server = configuration_find_name(configuration, contact->name);
-		if (server == NULL && contact->listed[0] == '\0')
+		if (server == NULL && contact->listed[0] == '\0' &&
+		    !is_bootstraps(replicator, i))
 			drop(replicator, contact);
 		else
 			set_id(replicator, contact,
@@ -233,47 +289,13 @@ replicator_meet(struct replicator *replicator, uint64_t id, const char *name,
 		note_address(replicator, contact, address);
 }
 
-/* Where they were */
-
-/*
- * What a node is told of its peers may be ahead of them: where all are to get
- * another port, the first one that has it finds nobody at the new ones. So a
- * file (replicator/FORMAT.md) has where they were last reached. It is a hint:
- * nobody waits for the disk, and one that is damaged counts as none.
- */
-#define ADDRESSES_NAME "addresses"
-
-static enum status
-load_addresses(
-    const struct replicator *replicator, struct roster *out, struct error *err)
-{
-	struct buffer bytes = {0};
-	enum status status = small_file_read(replicator->options.fs,
-	    replicator->directory, ADDRESSES_NAME,
-	    envelope_body_bytes_max(ENVELOPE_ROSTER) + sizeof(uint64_t), &bytes,
-	    err);
-	struct slice content = buffer_slice(&bytes);
-
-	if (status == STATUS_OK)
-		status = sealed_check(&content)
-		    ? roster_decode(content, out, err)
-		    : error_set(err, STATUS_CORRUPT, "damaged");
-	buffer_deinit(&bytes);
-	return status;
-}
-
 void
 contacts_recall(struct replicator *replicator)
 {
 	struct roster roster;
-	struct error err;
 
-	if (load_addresses(replicator, &roster, &err) != STATUS_OK) {
-		if (err.code != STATUS_NOT_FOUND)
-			log_event(LOG_WARN, "addresses_lost", "error=\"%s\"",
-			    err.text);
+	if (!known_addresses_load(replicator, &roster))
 		return;
-	}
 	for (size_t i = 0; i < roster.count; i++) {
 		const struct roster_member *member = &roster.members[i];
 		struct contact *contact = learn(
@@ -308,47 +330,6 @@ note_reached(struct replicator *replicator, struct contact *contact)
 		memcpy(contact->reached,
 		    is_at_heard ? contact->heard : contact->listed,
 		    sizeof(contact->reached));
-}
-
-static void
-save_addresses(struct replicator *replicator)
-{
-	struct roster roster = {.index = 1};
-	struct buffer bytes = {0};
-	char path[PATH_BYTES_MAX];
-	struct error err;
-
-	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
-		struct contact *contact = &replicator->contacts[i];
-		struct roster_member *member = &roster.members[roster.count];
-
-		if (!contact->is_used || contact->id == 0 ||
-		    roster.count == NODES_MAX)
-			continue;
-		note_reached(replicator, contact);
-		if (contact->reached[0] == '\0')
-			continue;
-		member->id = contact->id;
-		memcpy(member->name, contact->name, sizeof(member->name));
-		memcpy(
-		    member->address, contact->reached, sizeof(member->address));
-		roster.count++;
-	}
-	roster_encode(&roster, &bytes);
-	sealed_end(&bytes, 0);
-	path_join(path, replicator->directory, ADDRESSES_NAME);
-	if (roster.count > 0 &&
-	    !slice_equal(buffer_slice(&bytes),
-		buffer_slice(&replicator->saved_addresses))) {
-		if (file_put(replicator->options.fs, path, buffer_slice(&bytes),
-			&err) != STATUS_OK)
-			log_event(LOG_WARN, "addresses_not_saved",
-			    "error=\"%s\"", err.text);
-		/* A hint is not worth another try. */
-		buffer_replace(
-		    &replicator->saved_addresses, buffer_slice(&bytes));
-	}
-	buffer_deinit(&bytes);
 }
 
 /* What nodes say of themselves */
@@ -409,9 +390,11 @@ complete_client_addresses(
 }
 
 static void
-note_stranger(struct replicator *replicator, const struct envelope *envelope,
-    const struct hello *hello, const char *address)
+note_stranger(struct replicator *replicator,
+    const struct transport_message *message, const struct hello *hello,
+    const char *address)
 {
+	const struct envelope *envelope = message->envelope;
 	uint64_t id = envelope->sender;
 	bool was_member = cluster_id_is_set(envelope->cluster_id);
 	uint64_t now_ms = replicator_now_ms(replicator);
@@ -424,7 +407,8 @@ note_stranger(struct replicator *replicator, const struct envelope *envelope,
 	if (hello->names.count == 1 && hello->data == 0)
 		return;
 	/* Others know it so before they hear that it is a member. */
-	releases_note(replicator, id, hello);
+	if (message->is_trusted)
+		releases_note(replicator, id, hello);
 	for (size_t i = 0; i < STRANGERS_MAX; i++) {
 		struct stranger *stranger = &replicator->strangers[i];
 
@@ -438,7 +422,15 @@ note_stranger(struct replicator *replicator, const struct envelope *envelope,
 		if (stranger->heard_ms < place->heard_ms)
 			place = stranger;
 	}
+	if (place->is_admitted && !message->is_trusted &&
+	    place->heard_ms + STRANGER_MS > now_ms)
+		return;
+	/* An earlier address may have been announced by another node. */
+	if (place->id != id || place->is_admitted != message->is_trusted)
+		place->address[0] = '\0';
 	place->id = id;
+	place->is_admitted = message->is_trusted;
+	place->is_plaintext = message->link == LINK_PLAINTEXT;
 	place->was_member = was_member;
 	place->heard_ms = now_ms;
 	place->data = hello->data;
@@ -591,9 +583,13 @@ contacts_on_hello(
 		return;
 	complete(hello.address, message->host, address);
 	server = network_member(replicator, envelope->sender);
-	if (server == NULL || !node_name_equal(hello.name, server->name)) {
+	if (!message->is_trusted &&
+	    (is_formed || buffer_size(&replicator->admission.password) > 0))
+		return;
+	if (!message->is_trusted || server == NULL ||
+	    !node_name_equal(hello.name, server->name)) {
 		if (!is_formed || replicator->options.has_members_file)
-			note_stranger(replicator, envelope, &hello, address);
+			note_stranger(replicator, message, &hello, address);
 		answer_stranger(replicator);
 		return;
 	}
@@ -713,7 +709,7 @@ contacts_greet(struct replicator *replicator)
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
 		const struct contact *contact = &replicator->contacts[i];
 
-		if (contact->is_used && contact->listed[0] == '\0')
+		if (contact->is_used && !is_bootstraps(replicator, i))
 			bootstrap_greet(replicator->bootstrap, i);
 	}
 }
@@ -726,15 +722,14 @@ contacts_tick(struct replicator *replicator)
 	    replicator->tick_count++ % ROSTER_TICKS == 0;
 
 	contacts_greet(replicator);
-	if (is_due) {
+	if (is_due)
 		encode_roster(replicator, &body);
-		save_addresses(replicator);
-	}
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
 		struct contact *contact = &replicator->contacts[i];
 
 		if (!contact->is_used)
 			continue;
+		note_reached(replicator, contact);
 		seek(replicator, contact);
 		/* So that way stands before something large is to go there. */
 		if (is_due)
@@ -742,12 +737,14 @@ contacts_tick(struct replicator *replicator)
 			    ENVELOPE_ROSTER, buffer_slice(&body));
 	}
 	buffer_deinit(&body);
+	if (is_due)
+		known_addresses_save(replicator);
 }
 
 void
 contacts_close(struct replicator *replicator)
 {
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++)
-		buffer_deinit(&replicator->contacts[i].trouble);
+		clear(&replicator->contacts[i]);
 	buffer_deinit(&replicator->saved_addresses);
 }

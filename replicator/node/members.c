@@ -190,15 +190,22 @@ replicator_peer_hello(const struct replicator *replicator, size_t peer)
 	struct transport_peer_status link;
 
 	transport_peer_status(replicator->transport, peer, &link);
-	return link.is_up ? bootstrap_peer(replicator->bootstrap, peer) : NULL;
+	return link.is_up || link.is_answering
+	    ? bootstrap_peer(replicator->bootstrap, peer)
+	    : NULL;
 }
 
 const char *
 replicator_trouble(
-    const struct replicator *replicator, size_t peer, struct buffer *out)
+    struct replicator *replicator, size_t peer, struct buffer *out)
 {
+	const char *refusal = admission_trouble(replicator, peer);
 	struct transport_peer_status link;
 
+	if (refusal != NULL) {
+		buffer_printf(out, "%s", refusal);
+		return "other";
+	}
 	transport_peer_status(replicator->transport, peer, &link);
 	if (link.is_up && !link.is_dialed) {
 		buffer_printf(out,

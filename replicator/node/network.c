@@ -39,8 +39,9 @@ on_save(void *context, const struct replica *replica, struct error *err)
 		    : 0;
 	/* In this order: see first_log.h. */
 	if (replica->is_formed &&
-	    first_log_write(fs, replicator->directory, replica, index, err) !=
-		STATUS_OK)
+	    (admission_join(replicator, replica, err) != STATUS_OK ||
+		first_log_write(fs, replicator->directory, replica, index,
+		    err) != STATUS_OK))
 		return err->code;
 	if (replica->is_formed && replica->charter.count == 1 &&
 	    store_mark_set(fs, replicator->directory, STORE_GROWING_NAME,
@@ -112,6 +113,7 @@ after_forming(struct replicator *replicator, struct error *err)
 	replicator->is_growing =
 	    store_has(replicator->directory, STORE_GROWING_NAME);
 	introduce(replicator);
+	admission_update(replicator);
 	return host_start(replicator, err);
 }
 
@@ -252,6 +254,12 @@ take_message(struct replicator *replicator,
 	size_t peer = message->peer;
 	bool is_listed;
 
+	if (message->envelope->kind == ENVELOPE_KEY) {
+		admission_on_message(replicator, message);
+		return STATUS_OK;
+	}
+	if (!message->is_trusted && !admission_hears(replicator, message))
+		return STATUS_OK;
 	if (message->envelope->kind != ENVELOPE_HELLO &&
 	    releases_refuse(replicator, message->envelope->sender))
 		return STATUS_OK;
@@ -291,7 +299,7 @@ take_message(struct replicator *replicator,
 	}
 	/* The HELLO of who was not listed is no answer to bootstrap's. */
 	is_listed = peer == TRANSPORT_NO_PEER ||
-	    replicator->contacts[peer].listed[0] != '\0';
+	    peer < replicator->options.peers->count;
 	if (!is_listed && message->envelope->kind == ENVELOPE_HELLO)
 		return STATUS_OK;
 	if (!is_listed)
@@ -326,6 +334,9 @@ on_link(void *context, size_t peer, bool is_up)
 	    contact->name);
 	/* Who answers there next may be another. */
 	contact->hello_ms = 0;
+	/* A node that has just got the key need not wait for its charter. */
+	if (is_up && !is_formed(replicator))
+		bootstrap_greet(replicator->bootstrap, peer);
 }
 
 /* Says what is wrong with a peer when that is not what it said last. */
@@ -333,14 +344,19 @@ static void
 log_trouble(struct replicator *replicator, size_t number)
 {
 	struct contact *peer = &replicator->contacts[number];
+	const char *refusal = admission_trouble(replicator, number);
 	struct buffer text = {0};
 
 	/* Just after a start, no peer has had the time to answer. */
-	if (bootstrap_peer(replicator->bootstrap, number) == NULL &&
+	if (refusal == NULL &&
+	    bootstrap_peer(replicator->bootstrap, number) == NULL &&
 	    replicator_now_ms(replicator) < replicator->started_ms +
 		    failure_timeout_of_restart_ms(SILENCE_OF_MEMBER))
 		return;
-	bootstrap_trouble(replicator->bootstrap, number, &text);
+	if (refusal != NULL)
+		buffer_printf(&text, "%s", refusal);
+	else
+		bootstrap_trouble(replicator->bootstrap, number, &text);
 	if (!slice_equal(buffer_slice(&text), buffer_slice(&peer->trouble))) {
 		if (buffer_size(&text) > 0)
 			log_event(LOG_WARN, "peer_trouble",
@@ -441,6 +457,7 @@ on_tick(void *context)
 	leadership_tick(replicator);
 	note_state(replicator);
 	releases_tick(replicator);
+	admission_update(replicator);
 	if (bootstrap_tick(replicator->bootstrap, &err) != STATUS_OK ||
 	    after_forming(replicator, &err) != STATUS_OK ||
 	    host_truncate(replicator, &err) != STATUS_OK)
@@ -511,11 +528,11 @@ listen(struct replicator *replicator, struct error *err)
 	struct tcp_transport_options options = {
 	    .listen = replicator->options.listen,
 	    .tls = replicator->options.tls,
-	    .may_be_clear = replicator->options.may_be_clear,
+	    .is_tls_optional = replicator->options.is_tls_optional,
 	    .incarnation = replicator->incarnation,
 	    .queue_messages_max = QUEUE_MESSAGES_MAX,
 	    .queue_bytes_max = QUEUE_BYTES_MAX,
-	    .handlers = {on_message, on_link, replicator},
+	    .handlers = {on_message, on_link, replicator, admission_on_guest},
 	    .filter = replicator->options.filter,
 	};
 
@@ -528,21 +545,11 @@ dial(struct replicator *replicator, struct error *err)
 {
 	const struct peers *peers = replicator->options.peers;
 
-	for (size_t i = 0; i < peers->count; i++) {
-		const struct peer *peer = &peers->peers[i];
-		bool is_ipv6 = strchr(peer->address.host, ':') != NULL;
-		char address[HELLO_ADDRESS_BYTES_MAX + 1];
-		size_t number;
-
-		snprintf(address, sizeof(address),
-		    is_ipv6 ? "[%s]:%u" : "%s:%u", peer->address.host,
-		    peer->address.port);
-		if (contacts_add_listed(replicator, peer->name, address,
-			&number, err) != STATUS_OK)
-			return error_wrap(err, "peer %s", peer->name);
-		/* So the transport's numbers are those of bootstrap. */
-		CHECK(number == i);
-	}
+	/* As the first peers, they get the numbers that bootstrap has. */
+	for (size_t i = 0; i < peers->count; i++)
+		if (contacts_list(replicator, &peers->peers[i], err) !=
+		    STATUS_OK)
+			return error_wrap(err, "peer %s", peers->peers[i].name);
 	return STATUS_OK;
 }
 
@@ -556,6 +563,7 @@ network_start(struct replicator *replicator, struct error *err)
 	    load_identity(replicator, err) != STATUS_OK)
 		return err->code;
 	introduce(replicator);
+	admission_start(replicator);
 	if (dial(replicator, err) != STATUS_OK)
 		return err->code;
 	if (is_formed(replicator)) {
@@ -584,4 +592,5 @@ network_stop(struct replicator *replicator)
 	transport_close(replicator->transport);
 	bootstrap_close(replicator->bootstrap);
 	contacts_close(replicator);
+	admission_stop(replicator);
 }

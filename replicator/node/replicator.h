@@ -34,6 +34,7 @@
 #include "common/os/file_system.h"
 #include "config/peers.h"
 #include "replicator/bootstrap/own_data.h"
+#include "replicator/keys/key_exchange.h"
 #include "replicator/log/configuration.h"
 #include "replicator/node/read_barrier.h"
 #include "replicator/node/submissions.h"
@@ -104,8 +105,9 @@ struct replicator_options {
 	bool has_shards_enabled;
 	uint64_t instance_id; /* as in struct own_data */
 	bool reports_replica; /* as in struct hello */
-	const struct tls_files *tls; /* NULL: plain TCP */
-	bool may_be_clear; /* with TLS: peers may speak without it, too */
+	const struct tls_files *tls; /* NULL: no certificates */
+	bool is_tls_optional; /* peers may lack certificates */
+	bool requires_key; /* see replicator_require_key() */
 	struct cluster_settings settings;
 	uint64_t applied_index; /* up to there nothing is handed out */
 	/*
@@ -216,6 +218,8 @@ struct stranger {
 	uint64_t written_ms;
 	char software[HELLO_SOFTWARE_BYTES_MAX + 1];
 	bool was_member; /* false: the node is in no cluster */
+	bool is_admitted; /* it has the key; else only an operator may add it */
+	bool is_plaintext; /* its release cannot get the key */
 	char name[NODE_NAME_BYTES_MAX + 1];
 	char address[HELLO_ADDRESS_BYTES_MAX + 1];
 };
@@ -250,6 +254,20 @@ void replicator_say_goodbye(struct replicator *replicator);
 /* Applies `held_bytes_max`, `pending_bytes_max` and `waiting_bytes_max`. */
 void replicator_set_budgets(
     struct replicator *replicator, const struct replicator_options *options);
+
+/*
+ * Sets the configured password, which a node must prove to be admitted; empty:
+ * none. Call before the loop's next turn, and after each change.
+ */
+void replicator_set_password(struct replicator *replicator,
+    struct slice password, enum password_validity validity);
+
+/* Ends plaintext links, once the previous release cannot be a member. */
+void replicator_require_key(struct replicator *replicator);
+
+/* Follows a changed members file: only the addresses that it lists admit. */
+void
+replicator_relist(struct replicator *replicator, const struct peers *peers);
 
 #define REPLICATOR_PROPOSE_MAX 16
 
@@ -386,7 +404,7 @@ replicator_peer_hello(const struct replicator *replicator, size_t peer);
  * cause is known, or "other".
  */
 const char *replicator_trouble(
-    const struct replicator *replicator, size_t peer, struct buffer *out);
+    struct replicator *replicator, size_t peer, struct buffer *out);
 
 /*
  * Changes who the members are, if this node leads: the change is in the log.

@@ -39,6 +39,21 @@ struct contact {
 	uint64_t compared_index; /* of its hello's `end` */
 	uint64_t incarnation;
 	struct buffer trouble; /* as it was last logged */
+	struct key_taker taker;
+};
+
+/* See admission.c. */
+struct admission {
+	bool has_key;
+	bool is_key_saved;
+	struct cluster_key key;
+	uint64_t next_key_ms; /* when a node without a cluster may change it */
+	struct buffer password;
+	enum password_validity password_validity;
+	struct key_giver giver;
+	struct loop_timer *timer; /* runs while there are guest links */
+	struct log_limiter refusal_limiter;
+	struct log_limiter save_limiter;
 };
 
 #define MARKS_KNOWN 4
@@ -54,6 +69,7 @@ struct replicator {
 
 	struct transport *transport;
 	struct bootstrap *bootstrap;
+	struct admission admission;
 	struct loop_timer *tick; /* when HELLOs are due */
 	struct contact contacts[TRANSPORT_PEERS_MAX];
 	struct stranger strangers[STRANGERS_MAX];
@@ -249,6 +265,30 @@ void network_update(struct replicator *replicator);
 const struct server *
 network_member(const struct replicator *replicator, uint64_t id);
 
+/* admission.c: loads or makes the key; the node's identity is loaded. */
+void admission_start(struct replicator *replicator);
+void admission_stop(struct replicator *replicator);
+/* Stores the key of a node that is about to store its charter. */
+enum status admission_join(struct replicator *replicator,
+    const struct replica *replica, struct error *err) MUST_CHECK;
+/* Follows the node's state. Call at each tick. */
+void admission_update(struct replicator *replicator);
+/* The transport's on_guest(), and a KEY. */
+void admission_on_guest(void *replicator, size_t peer);
+void admission_on_message(
+    struct replicator *replicator, const struct transport_message *message);
+/* Returns true if this message may be handled, although it is not trusted. */
+bool admission_hears(
+    struct replicator *replicator, const struct transport_message *message);
+/* key_taker_trouble(); NULL unless the peer's link is a guest's. */
+const char *admission_trouble(struct replicator *replicator, size_t peer);
+
+/* known_addresses.c: reads the file "addresses"; false if it does not apply. */
+bool
+known_addresses_load(const struct replicator *replicator, struct roster *out);
+/* Writes where the members were last reached, if that has changed. */
+void known_addresses_save(struct replicator *replicator);
+
 /* contacts.c: by the transport's number; TRANSPORT_PEERS_MAX if none. */
 size_t contacts_find(const struct replicator *replicator, uint64_t id);
 /* It answers, and is who it is taken for. */
@@ -256,8 +296,9 @@ bool contacts_is_up(const struct replicator *replicator, size_t number);
 /* `is_behind`: in order with what is large, see transport_send_behind(). */
 void contacts_send(struct replicator *replicator, uint64_t to,
     enum envelope_kind kind, struct slice body, bool is_behind);
-enum status contacts_add_listed(struct replicator *replicator, const char *name,
-    const char *address, size_t *number, struct error *err) MUST_CHECK;
+/* Dials a node at the address that an operator has listed. */
+enum status contacts_list(struct replicator *replicator,
+    const struct peer *peer, struct error *err) MUST_CHECK;
 /* Where members were reached before this start; after those listed. */
 void contacts_recall(struct replicator *replicator);
 /* Follows the members in the log. */

@@ -24,7 +24,6 @@
  * does it.
  */
 #include "common/base/check.h"
-#include "common/base/memory_budget.h"
 #include "common/ipc/apply_message.h"
 #include "common/handover/handover_channel.h"
 #include "common/ipc/ipc_server.h"
@@ -51,19 +50,10 @@
 #include "replicator/reads/reads.h"
 #include "replicator/repair/audit.h"
 #include "replicator/repair/repair.h"
+#include "replicator/service/link_access.h"
+#include "replicator/service/node_options.h"
 #include "replicator/snapshots/snapshots.h"
 #include "replicator/writes/writes.h"
-
-/* Of the newest entries, in memory: those that storaged and peers are at. */
-#define HELD_BYTES_MAX ((size_t)64 << 20)
-/* Of what was submitted and is not committed; a large batch beside others. */
-#define PENDING_BYTES_MAX ((size_t)128 << 20)
-#define WAITING_BYTES_MAX ((size_t)256 << 20)
-#define SPARES_MAX 2
-
-/* Of the log on disk, unless a setting says so: see replicator.h. */
-#define LOG_BYTES_MIN ((uint64_t)64 << 20)
-#define LOG_BYTES_MAX ((uint64_t)1 << 30)
 
 /* So that serving a member that lacks much does not disturb much. */
 #define SHIPPING_BYTES_PER_S ((uint64_t)128 << 20)
@@ -106,6 +96,7 @@ struct service {
 	struct relay *relay;
 	struct cluster_floor *floor;
 	struct node_status *status;
+	struct link_access *link_access;
 };
 
 /* What frontends ask */
@@ -305,115 +296,34 @@ number(const struct service *service, const char *key)
 	return settings_u64(service->settings, key);
 }
 
-static uint64_t
-number_or(const struct service *service, const char *key, uint64_t otherwise)
-{
-	return settings_has(service->settings, key) ? number(service, key)
-						    : otherwise;
-}
-
-/* On a small disk the log must leave the store its room. */
-static uint64_t
-segment_bytes(const struct service *service)
-{
-	return directory_share(
-	    service->disk_bytes, number(service, "journal_segment_bytes"), 64);
-}
-
-/* What waits for the archive, if there is one. */
-static uint64_t
-kept_bytes(const struct service *service)
-{
-	return settings_has(service->settings, "archive_backlog_bytes")
-	    ? directory_share(service->disk_bytes,
-		  number(service, "archive_backlog_bytes"), 16)
-	    : 0;
-}
-
-/* Returns NULL if the setting is absent. */
-static const char *
-optional_text(struct service *service, const char *key)
-{
-	return settings_has(service->settings, key) ? text(service, key) : NULL;
-}
-
-static void
-read_budgets(struct replicator_options *options)
-{
-	options->held_bytes_max =
-	    memory_budget(BUDGET_LOG_CACHE, HELD_BYTES_MAX);
-	options->pending_bytes_max =
-	    memory_budget(BUDGET_UNCOMMITTED, PENDING_BYTES_MAX);
-	options->waiting_bytes_max =
-	    memory_budget(BUDGET_UNCOMMITTED, WAITING_BYTES_MAX);
-}
-
 static enum status
 on_settings(void *context, const struct settings *settings, struct error *err)
 {
 	struct service *service = context;
-	struct replicator_options options = {0};
+	struct replicator_options options =
+	    node_options_read(settings, service->disk_bytes);
 
-	read_budgets(&options);
 	if (service->replicator != NULL)
 		replicator_set_budgets(service->replicator, &options);
 	return STATUS_OK;
 }
 
 static enum status
-start_node(struct service *service, uint64_t applied_index, struct error *err)
+start_node(
+    struct service *service, const struct apply_state *state, struct error *err)
 {
-	const char *directory = text(service, "data_dir");
-	unsigned timeout_ms = (unsigned)number(service, "write_timeout_ms");
-	struct replicator_options options = {
-	    .fs = file_system_real(),
-	    .clock = &clock_system,
-	    .directory = directory,
-	    .name = text(service, "node_id"),
-	    .peers = &service->peers,
-	    .has_members_file = service->members_file != NULL,
-	    .listen = text(service, "replication_addr"),
-	    .address = text(service, "replication_addr"),
-	    .cluster_address = optional_text(service, "cluster_addr"),
-	    .sentinel_address = optional_text(service, "sentinel_addr"),
-	    .master_address = optional_text(service, "master_addr"),
-	    .status_address = optional_text(service, "status_addr"),
-	    .tcp_address = optional_text(service, "tcp_addr"),
-	    .http_address = optional_text(service, "http_addr"),
-	    .has_shards_enabled = settings_has(service->settings, "shards"),
-	    .instance_id = settings_has(service->settings, "instance_id")
-		? settings_u64(service->settings, "instance_id")
-		: 0,
-	    .reports_replica =
-		settings_has(service->settings, "sentinel_replicas"),
-	    .tls = service->tls.certificate[0] == '\0' ? NULL : &service->tls,
-	    .may_be_clear = strcmp(text(service, "tls_required"), "no") == 0,
-	    .settings =
-		{
-		    .election_timeout_ms =
-			(uint32_t)number(service, "election_timeout_ms"),
-		    .heartbeat_ms =
-			(uint32_t)number(service, "leader_heartbeat_ms"),
-		    .quorum_size = (uint32_t)number(service, "quorum_size"),
-		},
-	    .applied_index = applied_index,
-	    .adopted_index = snapshots_adopted_index(directory),
-	    .segment_bytes = segment_bytes(service),
-	    .spares_max = SPARES_MAX,
-	    .kept_bytes_max = kept_bytes(service),
-	    .log_bytes_min = directory_share(service->disk_bytes,
-		number_or(service, "log_bytes_min", LOG_BYTES_MIN), 16),
-	    .log_bytes_max = directory_share(service->disk_bytes,
-		number_or(service, "log_bytes_max", LOG_BYTES_MAX), 8),
-	    .unapplied_bytes_max = service->disk_bytes / 32,
-	    .submit_timeout_ms = timeout_ms,
-	    .read_timeout_ms = timeout_ms,
-	    .lease_page = service->lease_page,
-	    .handlers = {on_change, on_message, on_behind, on_failure, service,
-		on_diverged, check_entry},
-	};
+	struct replicator_options options =
+	    node_options_read(service->settings, service->disk_bytes);
 
-	read_budgets(&options);
+	options.peers = &service->peers;
+	options.tls =
+	    service->tls.certificate[0] == '\0' ? NULL : &service->tls;
+	options.requires_key = (state->features & FEATURE_APPLY_V5) != 0;
+	options.applied_index = state->applied_index;
+	options.adopted_index = snapshots_adopted_index(options.directory);
+	options.lease_page = service->lease_page;
+	options.handlers = (struct replicator_handlers){on_change, on_message,
+	    on_behind, on_failure, service, on_diverged, check_entry};
 	return replicator_create(
 	    worker_loop(service->worker), &options, &service->replicator, err);
 }
@@ -452,8 +362,8 @@ start_snapshots(
 {
 	service->snapshots.parts = (struct snapshot_parts){
 	    .data_directory = text(service, "data_dir"),
-	    .bytes_per_s = number_or(
-		service, "shipping_bytes_per_s", SHIPPING_BYTES_PER_S),
+	    .bytes_per_s = node_options_number_or(service->settings,
+		"shipping_bytes_per_s", SHIPPING_BYTES_PER_S),
 	    .replicator = service->replicator,
 	    .applier = service->applier,
 	};
@@ -538,7 +448,8 @@ serve(
 	    .wait_ms = number(service, "write_timeout_ms"),
 	    .scripts = {.runtime_directory = text(service, "runtime_dir"),
 		.storaged = text(service, "storaged"),
-		.worker_count = (unsigned)number_or(service, "scripts", 0)},
+		.worker_count = (unsigned)node_options_number_or(
+		    service->settings, "scripts", 0)},
 	    .find_room = find_room,
 	    .on_await = on_await,
 	    .context = service,
@@ -558,7 +469,7 @@ serve(
 	if ((service->lease_page == NULL &&
 		lease_page_create(text(service, "runtime_dir"),
 		    &service->lease_page, err) != STATUS_OK) ||
-	    start_node(service, state->applied_index, err) != STATUS_OK)
+	    start_node(service, state, err) != STATUS_OK)
 		return err->code;
 	service->store_monitor =
 	    control_monitor_create(text(service, "runtime_dir"), 0);
@@ -576,6 +487,8 @@ serve(
 		return err->code;
 	service->repair = start_repair(service);
 	start_admin(service);
+	service->link_access = link_access_create(service->worker,
+	    service->replicator, service->writes, service->status);
 	if (service->members_file != NULL)
 		service->reconciler = start_reconciler(service);
 	relay.replicator = service->replicator;
@@ -598,7 +511,9 @@ on_retry(void *context)
 
 	if (directory_space(file_system_real(), text(service, "data_dir"),
 		&space, &ignored) == STATUS_OK &&
-	    space.free_bytes < segment_bytes(service))
+	    space.free_bytes <
+		node_options_read(service->settings, service->disk_bytes)
+		    .segment_bytes)
 		loop_timer_start(service->retry, FULL_MS);
 	else
 		start_serving(service);
@@ -673,11 +588,12 @@ read_settings(struct service *service, struct error *err)
 		&disk, err) != STATUS_OK)
 		return err->code;
 	service->disk_bytes = disk.total_bytes;
-	service->members_file = optional_text(service, "members_file");
-	if (service->members_file != NULL)
+	if (settings_has(service->settings, "members_file")) {
+		service->members_file = text(service, "members_file");
 		return members_file_read_or_copy(service->members_file,
 		    text(service, "node_id"), &service->peers, &service->listed,
 		    err);
+	}
 	if (peers[0] != '\0' &&
 	    peers_parse(peers, text(service, "node_id"), &service->peers,
 		err) != STATUS_OK)
@@ -758,6 +674,7 @@ on_close(void *context)
 
 	loop_timer_close(service->retry);
 	reconciler_close(service->reconciler);
+	link_access_close(service->link_access);
 	store_requests_close(service->slow);
 	store_requests_close(service->quick);
 	cluster_floor_close(service->floor);

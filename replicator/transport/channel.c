@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/mem.h"
-#include "common/tls/tls.h"
+#include "common/tls/tls_psk.h"
 
 /* So much is encrypted at a time. */
 #define ENCRYPTED_BYTES_MAX ((size_t)256 << 10)
@@ -171,9 +171,29 @@ channel_has_tls_failed(const struct channel *channel)
 	return tls_session_has_failed(channel->session);
 }
 
+enum link_kind
+channel_kind(const struct channel *channel)
+{
+	static const enum link_kind kinds[] = {
+	    [TLS_PROOF_CERTIFICATE] = LINK_CERTIFIED,
+	    [TLS_PROOF_KEY] = LINK_KEYED,
+	    [TLS_PROOF_NONE] = LINK_GUEST,
+	};
+
+	return channel->session == NULL
+	    ? LINK_PLAINTEXT
+	    : kinds[tls_session_proof(channel->session)];
+}
+
+void
+channel_binding(const struct channel *channel, uint8_t *out)
+{
+	tls_session_binding(channel->session, out);
+}
+
 bool
 channel_is_with(const struct channel *channel, const char *name)
 {
-	return channel->session == NULL ||
+	return channel_kind(channel) != LINK_CERTIFIED ||
 	    tls_session_is_with(channel->session, name);
 }

@@ -18,6 +18,7 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "replicator/transport/transport.h"
 
 struct channel;
 struct tls_session;
@@ -46,7 +47,13 @@ enum status channel_send(struct channel *channel, struct slice bytes,
 
 bool channel_has_tls_failed(const struct channel *channel);
 
-/* tls_session_is_with(); true without TLS, where nobody can tell. */
+/* A link counts as a guest's until its handshake has ended. */
+enum link_kind channel_kind(const struct channel *channel);
+
+/* tls_session_binding(). */
+void channel_binding(const struct channel *channel, uint8_t *out);
+
+/* tls_session_is_with(); true without certificates, where nobody can tell. */
 bool channel_is_with(const struct channel *channel, const char *name);
 
 /* The kernel took less than it was given: send when it is ready to write. */

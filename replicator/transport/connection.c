@@ -22,6 +22,9 @@
 /* Larger memory is not kept for what is sent later. */
 #define KEPT_BYTES_MAX ((size_t)4 << 20)
 
+/* The largest body that a node without the key has reason to send. */
+#define GUEST_BODY_BYTES_MAX envelope_body_bytes_max(ENVELOPE_ROSTER)
+
 struct connection {
 	struct connection_options options;
 	struct channel *channel;
@@ -153,6 +156,12 @@ take_envelope(struct connection *connection, struct error *err)
 			return false;
 		if (envelope_decode(input.data, envelope, err) != STATUS_OK)
 			return false;
+		if (envelope->body_size > GUEST_BODY_BYTES_MAX &&
+		    connection_kind(connection) == LINK_GUEST) {
+			error_set(err, STATUS_INVALID,
+			    "a large message without the cluster key");
+			return false;
+		}
 		connection->has_head = true;
 	}
 	if (input.size - ENVELOPE_HEAD_BYTES < envelope->body_size)
@@ -314,6 +323,18 @@ bool
 connection_failed_in_tls(const struct connection *connection)
 {
 	return channel_has_tls_failed(connection->channel);
+}
+
+enum link_kind
+connection_kind(const struct connection *connection)
+{
+	return channel_kind(connection->channel);
+}
+
+void
+connection_binding(const struct connection *connection, uint8_t *out)
+{
+	channel_binding(connection->channel, out);
 }
 
 bool

@@ -55,6 +55,10 @@ void connection_flush(struct connection *connection);
 /* So many messages may wait from now on. */
 void connection_widen(struct connection *connection, size_t queue_messages_max);
 
+/* channel_kind(), and channel_binding() once an envelope has arrived. */
+enum link_kind connection_kind(const struct connection *connection);
+void connection_binding(const struct connection *connection, uint8_t *out);
+
 /* With TLS: whether the other side has shown a certificate for this name. */
 bool connection_is_with(const struct connection *connection, const char *name);
 

@@ -11,7 +11,6 @@
 #include "common/loop/loop.h"
 #include "replicator/protocol/refusal.h"
 #include "replicator/transport/recognition.h"
-#include "common/tls/tls.h"
 #include "replicator/transport/tcp_transport_private.h"
 
 /*
@@ -38,6 +37,8 @@ struct inbound {
 	bool is_two_way; /* it has answered a PING */
 	bool is_addressed; /* a PING has named this server as its receiver */
 	bool is_from_copy; /* the next tick closes it */
+	bool is_trusted; /* as of its last envelope */
+	unsigned key_number; /* of the policy, when it was accepted */
 	LIST_ENTRY(inbound) link;
 };
 
@@ -47,6 +48,13 @@ inbound_free(struct inbound *inbound)
 	inbound->transport->inbound_count--;
 	LIST_REMOVE(inbound, link);
 	mem_free(inbound);
+}
+
+static void
+inbound_close(struct inbound *inbound)
+{
+	connection_close(inbound->connection);
+	inbound_free(inbound);
 }
 
 static void
@@ -116,6 +124,13 @@ note_member(struct inbound *inbound, const struct envelope *envelope)
 	inbound->is_two_way = false;
 }
 
+/* In plaintext, only the dialed address shows who a member is. */
+static bool
+may_have_moved(const struct inbound *inbound)
+{
+	return connection_kind(inbound->connection) != LINK_PLAINTEXT;
+}
+
 /*
  * A peer that cannot be dialed is reached over what it has dialed, if it takes
  * that: 0.1.0 does not answer.
@@ -123,7 +138,7 @@ note_member(struct inbound *inbound, const struct envelope *envelope)
 static void
 on_pong(struct inbound *inbound)
 {
-	if (inbound->member == 0)
+	if (inbound->member == 0 || !may_have_moved(inbound))
 		return;
 	inbound->is_two_way = true;
 	connection_widen(
@@ -147,10 +162,17 @@ on_ping(
 }
 
 static bool
+is_kept(const struct inbound *inbound)
+{
+	return link_policy_keeps(&inbound->transport->policy,
+	    connection_kind(inbound->connection), inbound->key_number);
+}
+
+static bool
 leads_to(const struct inbound *inbound, uint64_t id)
 {
 	return id != 0 && inbound->member == id && inbound->is_two_way &&
-	    inbound->silent_ticks <= QUIET_TICKS_MAX;
+	    is_kept(inbound) && inbound->silent_ticks <= QUIET_TICKS_MAX;
 }
 
 static enum recognition
@@ -192,7 +214,8 @@ admit_sender(struct inbound *inbound, const struct envelope *envelope)
 {
 	enum recognition sender;
 
-	if (!recognition_applies(&inbound->transport->self, envelope))
+	if (inbound->member == 0 ||
+	    !recognition_applies(&inbound->transport->self, envelope))
 		return true;
 	sender = classify_sender(inbound);
 	inbound->is_from_copy = sender == RECOGNITION_COPY;
@@ -214,16 +237,38 @@ log_copy(const struct inbound *inbound)
 		    inbound->host, inbound->member, suppressed);
 }
 
+static bool
+is_trusted(const struct transport *transport, enum link_kind link,
+    const struct envelope *envelope)
+{
+	for (size_t i = 0; link == LINK_PLAINTEXT && i < TRANSPORT_PEERS_MAX;
+	     i++)
+		if (transport->peers[i] != NULL &&
+		    outbound_confirms(transport->peers[i], envelope))
+			return true;
+	return link == LINK_CERTIFIED || link == LINK_KEYED;
+}
+
 static void
 on_envelope(void *context, struct connection *connection,
     const struct envelope *envelope, struct slice body)
 {
 	struct inbound *inbound = context;
-	const struct transport_message message = {
-	    envelope, body, TRANSPORT_NO_PEER, inbound->host};
+	enum link_kind link = connection_kind(connection);
+	const struct transport_message message = {envelope, body,
+	    TRANSPORT_NO_PEER, inbound->host, link,
+	    is_trusted(inbound->transport, link, envelope)};
 	enum refusal refusal;
 
-	note_member(inbound, envelope);
+	/* A dialer that knows KEY has no need for plaintext. */
+	if (!is_kept(inbound) ||
+	    (link == LINK_PLAINTEXT && envelope->kind == ENVELOPE_KEY)) {
+		inbound_close(inbound);
+		return;
+	}
+	inbound->is_trusted = message.is_trusted;
+	if (link != LINK_GUEST)
+		note_member(inbound, envelope);
 	if (envelope->kind == ENVELOPE_PING)
 		on_ping(inbound, envelope, body);
 	else if (envelope->kind == ENVELOPE_PONG)
@@ -250,8 +295,7 @@ tick(struct inbound *inbound)
 	    inbound->is_from_copy ||
 	    (inbound->member != 0 &&
 		classify_sender(inbound) == RECOGNITION_UNDECIDED)) {
-		connection_close(inbound->connection);
-		inbound_free(inbound);
+		inbound_close(inbound);
 		return;
 	}
 	/*
@@ -261,6 +305,7 @@ tick(struct inbound *inbound)
 	if (bytes != inbound->answered_bytes)
 		inbound_pong(inbound, SLICE_EMPTY);
 	if (inbound->member != 0 && !inbound->is_two_way &&
+	    may_have_moved(inbound) &&
 	    classify_sender(inbound) == RECOGNITION_MOVED)
 		transport_say(inbound->transport, inbound->connection,
 		    inbound->member, ENVELOPE_PING, SLICE_EMPTY);
@@ -287,29 +332,47 @@ note_host(struct inbound *inbound, int fd)
 		    AF_INET6, six, inbound->host, sizeof(inbound->host));
 }
 
+/* Nodes that are not trusted must not keep the members out. */
+static void
+close_oldest_untrusted(struct transport *transport)
+{
+	struct inbound *oldest = NULL;
+	struct inbound *inbound;
+
+	LIST_FOREACH(inbound, &transport->inbounds, link) {
+		if (!inbound->is_trusted)
+			oldest = inbound;
+	}
+	if (oldest != NULL)
+		inbound_close(oldest);
+}
+
 void
 inbound_create(struct transport *transport, int fd)
 {
 	struct inbound *inbound;
 	struct connection_options options = transport->common;
 
+	if (transport->inbound_count == INBOUND_MAX)
+		close_oldest_untrusted(transport);
 	if (transport->inbound_count == INBOUND_MAX) {
 		close(fd);
 		return;
 	}
 	inbound = mem_new(sizeof(*inbound));
 	inbound->transport = transport;
+	inbound->key_number = transport->policy.key_number;
 	note_host(inbound, fd);
 	LIST_INSERT_HEAD(&transport->inbounds, inbound, link);
 	transport->inbound_count++;
 	options.queue_messages_max = ANSWERS_MAX;
-	options.may_be_clear = transport->may_be_clear;
+	options.may_be_clear =
+	    link_policy_keeps(&transport->policy, LINK_PLAINTEXT, 0);
 	options.on_envelope = on_envelope;
 	options.on_closed = on_closed;
 	options.context = inbound;
-	inbound->connection = connection_create(&options, fd,
-	    transport->tls == NULL ? NULL
-				   : tls_session_create(transport->tls, NULL));
+	inbound->connection = connection_create(
+	    &options, fd, link_policy_accept(&transport->policy));
 }
 
 void
@@ -389,8 +452,6 @@ inbound_close_all(struct inbound_list *inbounds)
 {
 	struct inbound *inbound;
 
-	while ((inbound = LIST_FIRST(inbounds)) != NULL) {
-		connection_close(inbound->connection);
-		inbound_free(inbound);
-	}
+	while ((inbound = LIST_FIRST(inbounds)) != NULL)
+		inbound_close(inbound);
 }

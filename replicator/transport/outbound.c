@@ -1,12 +1,8 @@
 #include "replicator/transport/outbound.h"
 
-#include <errno.h>
 #include <inttypes.h>
-#include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "common/base/check.h"
 #include "common/base/failure_timeout.h"
@@ -14,16 +10,13 @@
 #include "common/codec/integer.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
+#include "replicator/transport/dialer.h"
 #include "replicator/transport/endpoint.h"
-#include "replicator/transport/lookup.h"
 #include "replicator/transport/recognition.h"
-#include "common/tls/tls.h"
 #include "replicator/transport/tcp_transport_private.h"
 
-/* A connection that takes longer to be made is given up. */
-#define DIAL_MS 1000
 /*
- * So is a connection with no sign of life between as many ticks. Ticks are
+ * A connection with no sign of life for this many ticks is given up. Ticks are
  * counted, not time: a process that was stopped itself blames nobody.
  */
 #define SILENT_TICKS_MAX failure_timeout(SILENCE_OF_MEMBER, 4)
@@ -87,15 +80,13 @@ struct outbound {
 	bool is_pinged_back;
 	unsigned unrecognized_ticks;
 	enum outbound_state state;
-	struct lookup *lookup; /* DIALING: at first it runs, then: */
-	int fd; /* -1: none is being connected */
-	struct loop_watch *watch; /* of the fd */
-	unsigned dials; /* ever */
+	struct dialer *dialer;
+	enum link_kind link; /* of the connection, or the next one to try */
+	unsigned key_number; /* of the policy, when the connection began */
 	struct connection *connection; /* while ASKING or UP */
-	struct loop_timer *retry; /* ends a dialing, too */
+	struct loop_timer *retry; /* ends a connection, too */
 	uint64_t retry_ms;
-	bool has_moved; /* since the last dialing */
-	bool is_clear; /* dialed without TLS, where the peer may speak so */
+	const char *redial_reason; /* why the timer ends the connection */
 	char failure[ERROR_TEXT_BYTES_MAX]; /* why it was lost last */
 	bool has_tls_failed; /* and whether that was a failure of TLS */
 	unsigned silent_ticks; /* since it last gave a sign of life */
@@ -174,10 +165,11 @@ log_loss(struct outbound *outbound)
 static void
 outbound_lost(struct outbound *outbound, const char *reason, bool is_tls)
 {
-	const struct transport *transport = outbound->transport;
-	bool was_up = outbound->state == OUTBOUND_UP;
+	bool is_guest =
+	    outbound->state == OUTBOUND_UP && outbound->link == LINK_GUEST;
+	bool was_up = outbound->state == OUTBOUND_UP && !is_guest;
 
-	if (!outbound->is_second && outbound->loss_event == NULL) {
+	if (!outbound->is_second && !is_guest && outbound->loss_event == NULL) {
 		outbound->loss_event =
 		    was_up ? "peer_lost" : "peer_not_reached";
 		snprintf(outbound->loss_reason, sizeof(outbound->loss_reason),
@@ -185,10 +177,8 @@ outbound_lost(struct outbound *outbound, const char *reason, bool is_tls)
 	}
 	snprintf(outbound->failure, sizeof(outbound->failure), "%s", reason);
 	outbound->has_tls_failed = is_tls;
-	/* Who has not answered may speak the other way. */
-	outbound->is_clear = transport->may_be_clear &&
-	    outbound->state == OUTBOUND_ASKING && !outbound->is_clear &&
-	    !outbound->is_of_cluster;
+	outbound->link = LINK_CERTIFIED;
+	outbound->answering_id = 0;
 	outbound->answering_incarnation = 0;
 	outbound->is_of_cluster = false;
 	outbound->is_pinged_back = false;
@@ -210,32 +200,24 @@ outbound_let_go(struct outbound *outbound)
 	outbound->connection = NULL;
 }
 
-/* The socket that was being connected is the caller's; -1: there is none. */
-static int
-take_dialed(struct outbound *outbound)
-{
-	int fd = outbound->fd;
-
-	loop_watch_close(outbound->watch);
-	outbound->watch = NULL;
-	outbound->fd = -1;
-	return fd;
-}
-
 /* Ends whatever there is of a connection. */
 static void
 outbound_disconnect(struct outbound *outbound)
 {
 	struct connection *connection = outbound->connection;
-	int fd = take_dialed(outbound);
 
-	if (fd >= 0)
-		close(fd);
-	lookup_cancel(outbound->lookup);
+	dialer_cancel(outbound->dialer);
 	if (connection == NULL)
 		return;
 	outbound_let_go(outbound);
 	connection_close(connection);
+}
+
+static enum link_kind
+find_link(const struct outbound *outbound, enum link_kind first)
+{
+	return link_policy_find(
+	    &outbound->transport->policy, first, outbound->is_second);
 }
 
 static void
@@ -243,13 +225,39 @@ on_closed(
     void *context, struct connection *connection, const struct error *reason)
 {
 	struct outbound *outbound = context;
+	enum link_kind next = find_link(outbound, outbound->link + 1);
 
 	CHECK(outbound->connection == connection);
 	if (reason->code != STATUS_IO)
 		outbound->transport->counts.malformed++;
 	outbound_let_go(outbound);
+	/* A peer that has not answered may accept another kind of link. */
+	if (outbound->answering_incarnation == 0 && next < LINK_KIND_COUNT) {
+		outbound->link = next;
+		outbound_move(outbound, OUTBOUND_WAITING);
+		loop_timer_start(outbound->retry, 0);
+		return;
+	}
 	outbound_lost(
 	    outbound, reason->text, connection_failed_in_tls(connection));
+}
+
+static bool
+is_kept(const struct outbound *outbound)
+{
+	return link_policy_keeps(
+	    &outbound->transport->policy, outbound->link, outbound->key_number);
+}
+
+/* In plaintext, a member trusts the member that answers at its address. */
+static bool
+is_trusted(const struct outbound *outbound)
+{
+	if (outbound->link == LINK_GUEST || !is_kept(outbound))
+		return false;
+	return outbound->link != LINK_PLAINTEXT ||
+	    (cluster_id_is_set(outbound->transport->self.cluster_id) &&
+		outbound->id != 0 && outbound->answering_id == outbound->id);
 }
 
 /*
@@ -259,7 +267,7 @@ on_closed(
 static bool
 is_answered(const struct outbound *outbound)
 {
-	return outbound->state == OUTBOUND_UP &&
+	return outbound->state == OUTBOUND_UP && is_trusted(outbound) &&
 	    (outbound->id == 0 || outbound->answering_id == outbound->id);
 }
 
@@ -325,19 +333,47 @@ on_ping(struct outbound *outbound, const struct envelope *envelope,
 }
 
 static void
+come_up(struct outbound *outbound)
+{
+	struct transport *transport = outbound->transport;
+	uint64_t suppressed;
+
+	log_loss(outbound);
+	outbound->goodbye_ms = 0;
+	outbound_move(outbound, OUTBOUND_UP);
+	outbound->retry_ms = RETRY_MS_MIN;
+	if (outbound->link == LINK_GUEST) {
+		snprintf(outbound->failure, sizeof(outbound->failure),
+		    "the two nodes do not share a cluster key");
+		if (transport->handlers.on_guest != NULL)
+			transport->handlers.on_guest(
+			    transport->handlers.context, outbound->number);
+		return;
+	}
+	outbound->past.links++;
+	outbound->is_reached_back = false;
+	if (!outbound->is_second &&
+	    log_limiter_pass(&outbound->up_limiter,
+		loop_now_ms(transport->loop), &suppressed))
+		log_event(LOG_INFO, "peer_up",
+		    "peer=%s round_trip_us=%" PRIu64 " suppressed=%" PRIu64,
+		    outbound->name, outbound->round_trip_ns / 1000, suppressed);
+	tell_link(outbound, true);
+}
+
+static void
 on_pong(struct outbound *outbound, const struct envelope *envelope,
     struct slice body)
 {
 	struct transport *transport = outbound->transport;
 	uint64_t sent_ns = body.size == 8 ? u64_load(body.data) : 0;
 	uint64_t now_ns = loop_now_ns(transport->loop);
-	uint64_t suppressed;
 	bool is_usable;
 
 	outbound->answering_id = envelope->sender;
 	/* Also before the cluster forms, or its first messages are dropped. */
 	outbound->answering_incarnation = envelope->incarnation;
-	outbound->is_of_cluster =
+	outbound->is_of_cluster = outbound->link != LINK_GUEST &&
 	    recognition_applies(&transport->self, envelope);
 	is_usable = !awaits_recognition(outbound) || check_recognized(outbound);
 	outbound->has_tls_failed = false;
@@ -347,21 +383,8 @@ on_pong(struct outbound *outbound, const struct envelope *envelope,
 	outbound->silent_ticks = 0;
 	if (sent_ns > 0 && sent_ns <= now_ns)
 		outbound->round_trip_ns = now_ns - sent_ns;
-	if (outbound->state == OUTBOUND_UP || !is_usable)
-		return;
-	log_loss(outbound);
-	outbound->goodbye_ms = 0;
-	outbound_move(outbound, OUTBOUND_UP);
-	outbound->retry_ms = RETRY_MS_MIN;
-	outbound->past.links++;
-	outbound->is_reached_back = false;
-	if (!outbound->is_second &&
-	    log_limiter_pass(
-		&outbound->up_limiter, now_ns / 1000000, &suppressed))
-		log_event(LOG_INFO, "peer_up",
-		    "peer=%s round_trip_us=%" PRIu64 " suppressed=%" PRIu64,
-		    outbound->name, outbound->round_trip_ns / 1000, suppressed);
-	tell_link(outbound, true);
+	if (outbound->state != OUTBOUND_UP && is_usable)
+		come_up(outbound);
 }
 
 /*
@@ -373,8 +396,8 @@ on_envelope(void *context, struct connection *connection,
     const struct envelope *envelope, struct slice body)
 {
 	struct outbound *outbound = context;
-	const struct transport_message message = {
-	    envelope, body, outbound->number, ""};
+	const struct transport_message message = {envelope, body,
+	    outbound->number, "", outbound->link, is_trusted(outbound)};
 	enum refusal ignored;
 
 	if (envelope->kind == ENVELOPE_PONG)
@@ -387,85 +410,38 @@ on_envelope(void *context, struct connection *connection,
 }
 
 static void
-on_connected(void *context, unsigned ready)
+on_dialed(void *context, int fd, const char *failure)
 {
 	struct outbound *outbound = context;
 	struct transport *transport = outbound->transport;
 	struct connection_options options = transport->common;
-	int fd = take_dialed(outbound);
-	int errnum = 0;
-	socklen_t size = sizeof(errnum);
 
-	CHECK(getsockopt(fd, SOL_SOCKET, SO_ERROR, &errnum, &size) == 0);
-	if (errnum != 0) {
-		close(fd);
-		outbound_lost(outbound, strerror(errnum), false);
+	if (fd < 0) {
+		outbound_lost(outbound, failure, false);
 		return;
 	}
-	loop_timer_stop(outbound->retry);
+	/* The policy may have changed. A second follows a trusted first. */
+	if (find_link(outbound, outbound->link) == LINK_KIND_COUNT)
+		outbound->link = LINK_CERTIFIED;
+	outbound->link = find_link(outbound, outbound->link);
+	outbound->key_number = transport->policy.key_number;
 	options.on_envelope = on_envelope;
 	options.on_closed = on_closed;
 	options.context = outbound;
 	outbound->connection = connection_create(&options, fd,
-	    transport->tls == NULL || outbound->is_clear
-		? NULL
-		: tls_session_create(transport->tls, outbound->name));
+	    link_policy_dial(
+		&transport->policy, outbound->link, outbound->name));
 	outbound_move(outbound, OUTBOUND_ASKING);
 	outbound->silent_ticks = 0;
 	outbound->noted_bytes = 0;
+	/* The previous release skips this. Later ones end the connection. */
+	if (outbound->link == LINK_PLAINTEXT)
+		transport_say(transport, outbound->connection, outbound->id,
+		    ENVELOPE_KEY, SLICE_EMPTY);
 	outbound_ping(outbound);
 }
 
-/* Begins to connect; -1 and errno where that cannot be. */
-static int
-connect_to(const struct addrinfo *address)
-{
-	int fd = socket(
-	    address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	int yes = 1;
-	int errnum;
-
-	if (fd < 0)
-		return -1;
-	CHECK(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes)) == 0);
-	if (connect(fd, address->ai_addr, address->ai_addrlen) == 0 ||
-	    errno == EINPROGRESS)
-		return fd;
-	errnum = errno;
-	close(fd);
-	errno = errnum;
-	return -1;
-}
-
-/* A host may have several addresses: each dialing takes the next. */
-static void
-on_found(void *context, const struct addrinfo *found, const char *failure)
-{
-	struct outbound *outbound = context;
-	const struct addrinfo *address;
-	unsigned count = 0;
-
-	if (found == NULL) {
-		outbound_lost(outbound, failure, false);
-		return;
-	}
-	for (address = found; address != NULL; address = address->ai_next)
-		count++;
-	address = found;
-	for (unsigned i = outbound->dials++ % count; i > 0; i--)
-		address = address->ai_next;
-	outbound->fd = connect_to(address);
-	if (outbound->fd < 0) {
-		outbound_lost(outbound, strerror(errno), false);
-		return;
-	}
-	outbound->watch = loop_watch_create(
-	    outbound->transport->loop, outbound->fd, on_connected, outbound);
-	loop_watch_set(outbound->watch, LOOP_WRITE);
-	loop_timer_start(outbound->retry, DIAL_MS);
-}
-
-/* Dials; or it took too long, or a former address is to be left. */
+/* Dials, or ends the connection for `redial_reason`. */
 static void
 on_retry(void *context)
 {
@@ -473,15 +449,36 @@ on_retry(void *context)
 
 	if (outbound->state != OUTBOUND_WAITING) {
 		outbound_disconnect(outbound);
-		outbound_lost(outbound,
-		    outbound->has_moved ? "the peer's address has changed"
-					: strerror(ETIMEDOUT),
-		    false);
+		outbound_lost(outbound, outbound->redial_reason, false);
 		return;
 	}
-	outbound->has_moved = false;
 	outbound_move(outbound, OUTBOUND_DIALING);
-	lookup_start(outbound->lookup, &outbound->endpoint);
+	dialer_start(outbound->dialer, &outbound->endpoint);
+}
+
+/* Not at once, since the owner is told. */
+static void
+redial(struct outbound *outbound, const char *reason)
+{
+	outbound->redial_reason = reason;
+	outbound->retry_ms = RETRY_MS_MIN;
+	loop_timer_start(outbound->retry, 0);
+}
+
+void
+outbound_redial(struct outbound *outbound)
+{
+	redial(outbound, "the cluster key has changed");
+}
+
+void
+outbound_apply_policy(struct outbound *outbound)
+{
+	if (outbound->connection != NULL &&
+	    (!is_kept(outbound) || outbound->link == LINK_GUEST))
+		outbound_redial(outbound);
+	if (outbound->second != NULL)
+		outbound_apply_policy(outbound->second);
 }
 
 /*
@@ -562,12 +559,11 @@ outbound_create(struct transport *transport, size_t number, const char *name,
 	*out = NULL;
 	outbound->transport = transport;
 	outbound->number = number;
-	outbound->fd = -1;
 	memcpy(outbound->name, name, strlen(name) + 1);
 	outbound->retry_ms = RETRY_MS_MIN;
 	outbound->lost_limiter.interval_ms = WARN_INTERVAL_MS;
 	outbound->up_limiter.interval_ms = WARN_INTERVAL_MS;
-	outbound->lookup = lookup_create(transport->loop, on_found, outbound);
+	outbound->dialer = dialer_create(transport->loop, on_dialed, outbound);
 	outbound->retry =
 	    loop_timer_create(transport->loop, on_retry, outbound);
 	if (outbound_set_address(outbound, address, err) != STATUS_OK) {
@@ -584,7 +580,7 @@ outbound_remove(struct outbound *outbound)
 	if (outbound->second != NULL)
 		outbound_remove(outbound->second);
 	outbound_disconnect(outbound);
-	lookup_close(outbound->lookup);
+	dialer_close(outbound->dialer);
 	loop_timer_close(outbound->retry);
 	mem_free(outbound);
 }
@@ -608,10 +604,7 @@ outbound_set_address(
 		return STATUS_OK;
 	memcpy(outbound->address, address, size + 1);
 	outbound->endpoint = endpoint;
-	outbound->retry_ms = RETRY_MS_MIN;
-	outbound->has_moved = true;
-	/* Not here, since the owner is told. */
-	loop_timer_start(outbound->retry, 0);
+	redial(outbound, "the peer's address has changed");
 	return outbound->second == NULL
 	    ? STATUS_OK
 	    : outbound_set_address(outbound->second, address, err);
@@ -653,7 +646,7 @@ outbound_send(struct outbound *outbound, enum envelope_kind kind,
 	if (is_behind && outbound->second != NULL &&
 	    is_answered(outbound->second))
 		outbound = outbound->second;
-	back = is_answered(outbound)
+	back = is_answered(outbound) || kind == ENVELOPE_KEY
 	    ? NULL
 	    : inbound_find(&transport->inbounds, outbound->id, outbound->name,
 		  is_behind);
@@ -661,7 +654,9 @@ outbound_send(struct outbound *outbound, enum envelope_kind kind,
 		transport_say(transport, back, outbound->id, kind, body);
 		return;
 	}
-	if (outbound->state != OUTBOUND_UP) {
+	if (outbound->state != OUTBOUND_UP ||
+	    (!is_trusted(outbound) &&
+		(is_behind || !link_policy_is_public(kind)))) {
 		outbound->past.dropped++;
 		return;
 	}
@@ -680,9 +675,24 @@ outbound_id(const struct outbound *outbound)
 uint64_t
 outbound_incarnation(const struct outbound *outbound)
 {
-	return outbound->answering_id == outbound->id
+	return outbound->answering_id == outbound->id && is_trusted(outbound)
 	    ? outbound->answering_incarnation
 	    : 0;
+}
+
+bool
+outbound_confirms(
+    const struct outbound *outbound, const struct envelope *envelope)
+{
+	return outbound->link == LINK_PLAINTEXT && is_trusted(outbound) &&
+	    envelope->sender == outbound->id &&
+	    envelope->incarnation == outbound->answering_incarnation;
+}
+
+const struct connection *
+outbound_connection(const struct outbound *outbound)
+{
+	return outbound->state == OUTBOUND_UP ? outbound->connection : NULL;
 }
 
 bool
@@ -730,6 +740,7 @@ outbound_status(
 {
 	*out = (struct transport_peer_status){
 	    .is_up = is_answered(outbound) || outbound->is_reached_back,
+	    .is_answering = outbound->state == OUTBOUND_UP,
 	    .is_dialed = is_answered(outbound),
 	    .failure = outbound->failure,
 	    .has_tls_failed = outbound->has_tls_failed,

@@ -9,6 +9,7 @@
 
 #include "replicator/transport/transport.h"
 
+struct connection;
 struct outbound;
 
 /* INVALID for an address that is none. */
@@ -31,6 +32,19 @@ uint64_t outbound_id(const struct outbound *outbound);
 
 /* Returns the incarnation of the peer if it answers at its address, else 0. */
 uint64_t outbound_incarnation(const struct outbound *outbound);
+
+/* Returns true if the envelope's sender is the peer, and uses plaintext. */
+bool outbound_confirms(
+    const struct outbound *outbound, const struct envelope *envelope);
+
+/* Returns the connection on which a node answers, or NULL. */
+const struct connection *outbound_connection(const struct outbound *outbound);
+
+/* transport_redial(). */
+void outbound_redial(struct outbound *outbound);
+
+/* Dials again if the policy has changed for this link. */
+void outbound_apply_policy(struct outbound *outbound);
 
 /* Returns true if the peer has sent nothing between the last two ticks. */
 bool outbound_is_silent(const struct outbound *outbound);

@@ -93,6 +93,7 @@ hand_over(struct transport *transport, const struct transport_message *message,
 		transport->current_inbound = connection;
 	else
 		transport->current_outbound = transport->peers[message->peer];
+	transport->is_current_trusted = message->is_trusted;
 	transport->is_inside = true;
 	transport->handlers.on_message(transport->handlers.context, message);
 	transport->is_inside = false;
@@ -133,8 +134,11 @@ transport_take(struct transport *transport,
 	case ENVELOPE_REFUSE:
 	case ENVELOPE_ROSTER:
 	case ENVELOPE_ADMIT:
+	case ENVELOPE_KEY:
 		break;
 	default:
+		if (!message->is_trusted)
+			return true;
 		if (!check_member(transport, message->envelope, refusal))
 			return false;
 	}
@@ -164,7 +168,7 @@ on_acceptable(void *context, unsigned ready)
 static void
 log_doubt(const struct transport *transport)
 {
-	const char *doubt = tls_doubt(transport->tls);
+	const char *doubt = tls_doubt(transport->policy.certificates);
 
 	if (doubt != NULL)
 		log_event(LOG_WARN, "certificate_doubtful",
@@ -177,7 +181,8 @@ refresh_certificates(struct transport *transport)
 	struct error err;
 	bool is_new;
 
-	if (tls_worker_refresh(transport->tls, &is_new, &err) != STATUS_OK)
+	if (tls_worker_refresh(transport->policy.certificates, &is_new, &err) !=
+	    STATUS_OK)
 		log_event(LOG_WARN, "certificates_refused",
 		    "text=\"the files of cluster.tls_... changed, but cannot "
 		    "be loaded; the previous ones stay in use\" error=\"%s\"",
@@ -185,7 +190,7 @@ refresh_certificates(struct transport *transport)
 	if (!is_new)
 		return;
 	log_event(LOG_INFO, "certificates_read", "end_s=%" PRIu64,
-	    tls_end_s(transport->tls));
+	    tls_end_s(transport->policy.certificates));
 	log_doubt(transport);
 }
 
@@ -200,7 +205,7 @@ on_tick(void *context)
 	}
 	transport->tick_count++;
 	inbound_tick_all(&transport->inbounds);
-	if (transport->tls != NULL &&
+	if (transport->policy.certificates != NULL &&
 	    transport->tick_count % REFRESH_TICKS == 0)
 		refresh_certificates(transport);
 	loop_watch_set(transport->acceptable, LOOP_READ);
@@ -214,20 +219,22 @@ transport_open(struct transport *transport,
 	struct endpoint endpoint;
 
 	if ((options->tls != NULL &&
-		tls_worker_open(options->tls, &transport->tls, err) !=
-		    STATUS_OK) ||
+		tls_worker_open(options->tls, &transport->policy.certificates,
+		    err) != STATUS_OK) ||
 	    endpoint_parse(options->listen, &endpoint, err) != STATUS_OK ||
 	    endpoint_listen(&endpoint, &transport->listener, err) != STATUS_OK)
 		return err->code;
 	transport->acceptable = loop_watch_create(
 	    transport->loop, transport->listener, on_acceptable, transport);
 	loop_watch_set(transport->acceptable, LOOP_READ);
-	if (transport->tls != NULL)
+	if (transport->policy.certificates != NULL)
 		log_doubt(transport);
-	if (transport->may_be_clear)
+	if (options->tls == NULL || options->is_tls_optional)
+		transport->policy.psk = tls_psk_create();
+	if (options->tls != NULL && options->is_tls_optional)
 		log_event(LOG_WARN, "peers_may_be_clear",
-		    "text=\"peers may connect without TLS; when all nodes have "
-		    "certificates, remove cluster.tls_required\"");
+		    "text=\"peers may connect without certificates; when all "
+		    "nodes have them, remove cluster.tls_required\"");
 	return STATUS_OK;
 }
 
@@ -246,7 +253,6 @@ tcp_transport_create(struct loop *loop,
 	transport->loop = loop;
 	transport->handlers = options->handlers;
 	transport->filter = options->filter;
-	transport->may_be_clear = options->tls != NULL && options->may_be_clear;
 	transport->self.incarnation = options->incarnation;
 	transport->common.loop = loop;
 	transport->common.queue_messages_max = options->queue_messages_max;
@@ -298,6 +304,55 @@ peer_at(const struct transport *transport, size_t peer)
 	CHECK(peer < TRANSPORT_PEERS_MAX);
 	CHECK(transport->peers[peer] != NULL);
 	return transport->peers[peer];
+}
+
+/* Ends the links that the policy does not keep. Accepted ones end later. */
+static void
+apply_policy(struct transport *transport)
+{
+	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++)
+		if (transport->peers[i] != NULL)
+			outbound_apply_policy(transport->peers[i]);
+}
+
+void
+transport_set_key(struct transport *transport, const uint8_t *key)
+{
+	memcpy(transport->policy.key, key, TLS_PSK_BYTES);
+	transport->policy.has_key = true;
+	transport->policy.key_number++;
+	apply_policy(transport);
+}
+
+void
+transport_allow_plaintext(struct transport *transport, bool is_allowed)
+{
+	if (transport->policy.allows_plaintext == is_allowed)
+		return;
+	transport->policy.allows_plaintext = is_allowed;
+	apply_policy(transport);
+}
+
+bool
+transport_guest_binding(
+    const struct transport *transport, size_t peer, uint8_t *out)
+{
+	const struct connection *connection = transport->current_inbound;
+
+	if (peer != TRANSPORT_NO_PEER)
+		connection = transport->peers[peer] == NULL
+		    ? NULL
+		    : outbound_connection(transport->peers[peer]);
+	if (connection == NULL || connection_kind(connection) != LINK_GUEST)
+		return false;
+	connection_binding(connection, out);
+	return true;
+}
+
+void
+transport_redial(struct transport *transport, size_t peer)
+{
+	outbound_redial(peer_at(transport, peer));
 }
 
 enum status
@@ -376,6 +431,7 @@ transport_answer(
 	if (transport->current_outbound != NULL)
 		outbound_send(transport->current_outbound, kind, body, false);
 	else if (transport->current_inbound != NULL &&
+	    (transport->is_current_trusted || link_policy_is_public(kind)) &&
 	    transport_fits(transport, kind, body))
 		transport_say(
 		    transport, transport->current_inbound, 0, kind, body);
@@ -421,7 +477,9 @@ transport_partial(const struct transport *transport,
 uint64_t
 transport_certificate_end_s(const struct transport *transport)
 {
-	return transport->tls == NULL ? 0 : tls_end_s(transport->tls);
+	return transport->policy.certificates == NULL
+	    ? 0
+	    : tls_end_s(transport->policy.certificates);
 }
 
 void
@@ -438,7 +496,8 @@ transport_close(struct transport *transport)
 	loop_watch_close(transport->acceptable);
 	if (transport->listener >= 0)
 		close(transport->listener);
-	tls_close(transport->tls);
+	tls_close(transport->policy.certificates);
+	tls_psk_close(transport->policy.psk);
 	loop_timer_close(transport->tick);
 	mem_free(transport);
 }

@@ -1,5 +1,5 @@
 /*
- * tcp_transport - the transport over TCP, with TLS or without.
+ * tcp_transport - the transport over TCP and TLS.
  *
  * Every node listens, and dials each peer, again and again. A connection
  * counts as up when the peer has answered on it, and is given up when it has
@@ -21,8 +21,8 @@ struct loop;
 
 struct tcp_transport_options {
 	const char *listen; /* "host:port"; no host: every interface */
-	const struct tls_files *tls; /* NULL: plain TCP */
-	bool may_be_clear; /* with TLS: peers may speak without it, too */
+	const struct tls_files *tls; /* NULL: no certificates */
+	bool is_tls_optional; /* peers may lack certificates */
 	uint64_t incarnation; /* what stands in all that is sent */
 	size_t queue_messages_max; /* for each peer */
 	size_t queue_bytes_max; /* the same; and one message over it */

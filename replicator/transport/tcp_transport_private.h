@@ -9,6 +9,7 @@
 #include "replicator/protocol/refusal.h"
 #include "replicator/transport/connection.h"
 #include "replicator/transport/inbound.h"
+#include "replicator/transport/link_policy.h"
 #include "replicator/transport/tcp_transport.h"
 #include "replicator/transport/outbound.h"
 
@@ -16,8 +17,7 @@ struct transport {
 	struct loop *loop;
 	struct transport_handlers handlers;
 	struct transport_filter *filter;
-	struct tls *tls; /* NULL: plain */
-	bool may_be_clear;
+	struct link_policy policy;
 	struct envelope self; /* of what is sent */
 	struct connection_options common; /* to all connections */
 	int listener;
@@ -34,6 +34,7 @@ struct transport {
 	/* What is being handed over. */
 	struct connection *current_inbound;
 	struct outbound *current_outbound;
+	bool is_current_trusted;
 	bool is_inside;
 };
 
@@ -51,7 +52,7 @@ void transport_send_goodbye(struct transport *transport,
 /*
  * Gives the owner a message that has come over `connection`. False, and why,
  * if members alone may say it, and it is from none of this cluster, or to
- * another server.
+ * another server. Such a message is dropped if its sender is not trusted.
  */
 bool transport_take(struct transport *transport,
     const struct transport_message *message, struct connection *connection,

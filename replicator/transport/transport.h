@@ -35,18 +35,30 @@
 
 struct transport;
 
+/* How a connection is secured. A dialer tries the kinds in this order. */
+enum link_kind {
+	LINK_CERTIFIED, /* TLS with certificates */
+	LINK_KEYED, /* TLS with the cluster key */
+	LINK_GUEST, /* TLS that proves nothing */
+	LINK_PLAINTEXT, /* with a node of the previous release */
+	LINK_KIND_COUNT
+};
+
 struct transport_message {
 	const struct envelope *envelope;
 	struct slice body;
 	size_t peer; /* over whose connection it came, or TRANSPORT_NO_PEER */
 	const char *host; /* in that case, where it was dialed from, or "" */
+	enum link_kind link;
+	/* It has a certificate or the key, or is a confirmed older member. */
+	bool is_trusted;
 };
 
 /* None comes before the call that caused it has returned. */
 struct transport_handlers {
 	/*
-	 * A HELLO, CHARTER, REFUSE, ROSTER or ADMIT from anyone, or another
-	 * kind of this cluster to this server.
+	 * A HELLO, CHARTER, REFUSE, ROSTER, ADMIT or KEY from anyone, or
+	 * another kind from a trusted node of this cluster to this server.
 	 */
 	void (*on_message)(
 	    void *context, const struct transport_message *message);
@@ -57,10 +69,13 @@ struct transport_handlers {
 	 */
 	void (*on_link)(void *context, size_t peer, bool is_up);
 	void *context;
+	/* A peer has answered on a guest link, which is not up. May be NULL. */
+	void (*on_guest)(void *context, size_t peer);
 };
 
 struct transport_peer_status {
-	bool is_up; /* and no other server answers in its place */
+	bool is_up; /* and trusted, and no other server answers in its place */
+	bool is_answering; /* at the dialed address, trusted or not */
 	bool is_dialed; /* else it is up by the connections that it dialed */
 	const char *failure; /* of the last dialing; "": none. Borrowed */
 	bool has_tls_failed; /* that failure was one of TLS */
@@ -92,6 +107,29 @@ void transport_set_self(struct transport *transport,
     const uint8_t cluster_id[CLUSTER_ID_BYTES], uint64_t id);
 
 /*
+ * Sets the cluster key, of TLS_PSK_BYTES. Links with the previous key end, and
+ * guest links are dialed again.
+ */
+void transport_set_key(struct transport *transport, const uint8_t *key);
+
+/*
+ * Sets whether links may be plaintext. The other side of one is trusted only
+ * while it answers with a peer's id at that peer's address.
+ */
+void transport_allow_plaintext(struct transport *transport, bool is_allowed);
+
+/*
+ * Writes the binding (common/tls/tls_psk.h) of the guest link that was dialed
+ * to `peer`, or with TRANSPORT_NO_PEER of the accepted one whose message is
+ * being handled. Returns false if there is no such link.
+ */
+bool transport_guest_binding(
+    const struct transport *transport, size_t peer, uint8_t *out);
+
+/* Ends the connection to a peer, and tries all kinds of link again. */
+void transport_redial(struct transport *transport, size_t peer);
+
+/*
  * Dials `address` ("host:port") from now on, again and again. `name` is what
  * its certificate must be for. INVALID: no address, or too many peers.
  */
@@ -112,7 +150,8 @@ transport_set_peer_id(struct transport *transport, size_t peer, uint64_t id);
 /*
  * Sends by the end of the loop's turn, or drops; a body over its kind's bound,
  * too, which is an error in the log. Order is kept among FRAMEs, and among
- * small ones of the other kinds.
+ * small ones of the other kinds. A peer that is not trusted gets only HELLO,
+ * REFUSE, ROSTER and KEY, also as answers.
  */
 void transport_send(struct transport *transport, size_t peer,
     enum envelope_kind kind, struct slice body);

@@ -26,6 +26,7 @@
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
+#include "common/tls/tls_psk.h"
 #include "replicator/transport/tcp_transport.h"
 
 #define WINDOW 512
@@ -329,6 +330,7 @@ side_open(struct side *side, uint64_t id)
 		  side->loop, &options, &side->transport, &err) == STATUS_OK);
 	transport_set_self(
 	    side->transport, (const uint8_t *)"0123456789abcdef", id);
+	transport_set_key(side->transport, (uint8_t[TLS_PSK_BYTES]){"a key"});
 	return tcp_transport_port(side->transport);
 }
 

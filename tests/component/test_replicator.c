@@ -386,15 +386,13 @@ reads_see_what_was_acknowledged(void)
 	cluster_close(cluster);
 }
 
-/* The first one finds nobody where all are to be. */
+/* The lists stay as they were, so the last one finds nobody by its own. */
 static void
 all_get_another_port_one_after_the_other(void)
 {
 	struct cluster *cluster = cluster_start();
 
 	cluster_commit(cluster, 20);
-	/* They note where the others are once a second. */
-	node_loop_pass(cluster->loop, 2500);
 	cluster_move(cluster);
 	/* A member is tried at its new address once the old one is silent. */
 	cluster_detect_silence(true);
@@ -404,6 +402,9 @@ all_get_another_port_one_after_the_other(void)
 		(void)cluster_await_leader(cluster);
 		/* All have applied it. */
 		cluster_commit(cluster, 20);
+		/* They dial the new address, and note it once a second. */
+		if (i + 1 < MEMBERS)
+			node_loop_pass(cluster->loop, 5000);
 	}
 	cluster_close(cluster);
 }

@@ -6,6 +6,7 @@
 #include "replicator/protocol/digest_message.h"
 #include "replicator/protocol/forward.h"
 #include "replicator/protocol/hello.h"
+#include "replicator/protocol/key_message.h"
 #include "replicator/protocol/manage.h"
 #include "replicator/protocol/piece_message.h"
 #include "replicator/protocol/pubsub_message.h"
@@ -31,7 +32,13 @@ try_others(struct slice input)
 	struct piece_message piece;
 	struct pubsub_message pubsub;
 	struct read_message read;
+	struct key_message key;
+	struct error err;
 
+	if (key_message_decode(input, &key, &err) == STATUS_OK) {
+		key_message_encode(&key, &again);
+		compare(&again, input, ENVELOPE_KEY);
+	}
 	if (read_message_decode(input, &read)) {
 		read_message_encode(&read, &again);
 		compare(&again, input, ENVELOPE_READ);

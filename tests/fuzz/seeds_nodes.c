@@ -5,6 +5,7 @@
 #include "replicator/protocol/envelope.h"
 #include "replicator/protocol/forward.h"
 #include "replicator/protocol/hello.h"
+#include "replicator/protocol/key_message.h"
 #include "replicator/protocol/manage.h"
 #include "replicator/protocol/piece_message.h"
 #include "replicator/protocol/pubsub_message.h"
@@ -118,6 +119,22 @@ seed_bodies(void)
 }
 
 static void
+seed_key_message(void)
+{
+	static const struct key_message granted = {.step = KEY_GRANTED,
+	    .has_password = true,
+	    .made_ms = 7,
+	    .proof = "a proof",
+	    .key = "a key",
+	    .name = "node1"};
+	struct buffer body = {0};
+
+	key_message_encode(&granted, &body);
+	seed_write("node_bodies", buffer_slice(&body));
+	buffer_deinit(&body);
+}
+
+static void
 seed_replica(void)
 {
 	struct replica unformed = replica;
@@ -208,6 +225,7 @@ seeds_nodes(void)
 	seed_bodies();
 	seed_pieces();
 	seed_shipping();
+	seed_key_message();
 	seed_replica();
 	seed_envelope(ENVELOPE_PING, slice_of("12345678", 8));
 	seed_envelope(ENVELOPE_PONG, slice_of("12345678", 8));

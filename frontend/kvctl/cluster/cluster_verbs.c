@@ -254,8 +254,8 @@ await_stranger(const struct kvctl *kvctl, const char *name, json_t **status,
 	*status = NULL;
 	return error_set(err, STATUS_NOT_FOUND,
 	    "no node named \"%.64s\" is waiting to join; start it with "
-	    "-node-id %.64s, an empty data directory, -replication-addr, and "
-	    "-peers that lists existing members",
+	    "-node-id %.64s, an empty data directory, -replication-addr, "
+	    "-peers that lists existing members, and their password",
 	    name, name);
 }
 
@@ -298,13 +298,16 @@ kvctl_cluster_add(const struct kvctl *kvctl)
 	node = cluster_find(json_object_get(status, "strangers"), name);
 	if (node == NULL)
 		node = cluster_find(json_object_get(status, "members"), name);
+	else if (address[0] == '\0')
+		address = field_text(node, "address");
 	if (cluster_check_data(status, node, &err) != STATUS_OK ||
 	    cluster_ask(kvctl, CLUSTER_ADD, node, address, &err) != STATUS_OK ||
 	    (arguments_has(kvctl->arguments, OPTION_VOTER) &&
 		promote_later(kvctl, node, &err) != STATUS_OK))
 		code = kvctl_fail(&err);
 	else if (!kvctl->is_json)
-		printf("%s is a member%s\n", name,
+		printf("%s%s%s is a member%s\n", name,
+		    address[0] != '\0' ? " at " : "", address,
 		    arguments_has(kvctl->arguments, OPTION_VOTER)
 			? " and a voter"
 			: "; kvctl cluster status shows when it has caught up");

@@ -267,8 +267,6 @@ cluster_move(struct cluster *cluster)
 {
 	for (size_t i = 0; i < MEMBERS; i++)
 		pick_address(&cluster->members[i]);
-	for (size_t i = 0; i < MEMBERS; i++)
-		set_list(&cluster->members[i]);
 }
 
 struct cluster *

@@ -104,7 +104,7 @@ struct cluster *cluster_create(void);
 void cluster_form(struct cluster *cluster);
 struct cluster *cluster_start(void);
 
-/* Each node has another port, and lists the others at theirs, once started. */
+/* Each node has another port, once started. The lists stay as they are. */
 void cluster_move(struct cluster *cluster);
 
 /* Stops all; each entry was answered once. */

@@ -6,6 +6,7 @@
 #define QUEUE_MESSAGES_MAX 4096
 
 const uint8_t node_cluster[CLUSTER_ID_BYTES] = "0123456789abcdef";
+const uint8_t node_key[TLS_PSK_BYTES] = "the key of the tests";
 
 static void
 on_message(void *context, const struct transport_message *message)
@@ -14,6 +15,7 @@ on_message(void *context, const struct transport_message *message)
 	struct error err;
 
 	loop_defer(node->loop, &node->batch_end);
+	node->trusted += message->is_trusted;
 	switch (message->envelope->kind) {
 	case ENVELOPE_FRAME:
 		node->frames++;
@@ -86,6 +88,7 @@ node_open(struct node *node, struct loop *loop, uint64_t id, const char *listen,
 	if (status != STATUS_OK)
 		return status;
 	transport_set_self(node->transport, node_cluster, id);
+	transport_set_key(node->transport, node_key);
 	snprintf(node->address, sizeof(node->address), "127.0.0.1:%u",
 	    tcp_transport_port(node->transport));
 	return STATUS_OK;

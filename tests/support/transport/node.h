@@ -8,6 +8,7 @@
 
 #include "common/base/buffer.h"
 #include "common/loop/loop.h"
+#include "common/tls/tls_psk.h"
 #include "replicator/protocol/refusal.h"
 #include "replicator/transport/tcp_transport.h"
 #include "tests/support/suite.h"
@@ -16,6 +17,7 @@
 
 /* The cluster that all of them are in. */
 extern const uint8_t node_cluster[CLUSTER_ID_BYTES];
+extern const uint8_t node_key[TLS_PSK_BYTES];
 
 struct node {
 	struct loop *loop;
@@ -24,6 +26,7 @@ struct node {
 	char address[32];
 	unsigned frames;
 	unsigned backward; /* of these: over a connection that it dialed */
+	unsigned trusted; /* messages */
 	unsigned hellos;
 	unsigned answers; /* HELLOs over the connection to a peer */
 	unsigned batches; /* turns of the loop that brought something */

@@ -142,6 +142,7 @@ member_listen(struct member *member, struct loop *loop, size_t index,
 	real.filter = lossy_transport_init(&member->network, loop, &options);
 	ASSERT_OK(
 	    tcp_transport_create(loop, &real, &member->transport, &err), &err);
+	transport_set_key(member->transport, node_key);
 	snprintf(member->address, sizeof(member->address), "127.0.0.1:%u",
 	    tcp_transport_port(member->transport));
 }

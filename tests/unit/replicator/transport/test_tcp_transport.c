@@ -1,9 +1,7 @@
 #include "replicator/transport/tcp_transport.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/base/buffer.h"
@@ -12,7 +10,7 @@
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "replicator/protocol/refusal.h"
-#include "tests/support/transport/node.h"
+#include "tests/support/transport/raw_peer.h"
 
 static bool
 has_last(void *context)
@@ -174,20 +172,6 @@ frames_for_others_are_refused(void)
 	loop_close(loop);
 }
 
-static int
-raw_connect(const struct node *node)
-{
-	struct sockaddr_in address = {.sin_family = AF_INET,
-	    .sin_port = htons(tcp_transport_port(node->transport)),
-	    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-	CU_ASSERT_TRUE_FATAL(fd >= 0);
-	CU_ASSERT_EQUAL_FATAL(
-	    connect(fd, (struct sockaddr *)&address, sizeof(address)), 0);
-	return fd;
-}
-
 static bool
 has_malformed(void *context)
 {
@@ -216,19 +200,18 @@ bytes_that_are_no_envelope_end_their_connection(void)
 	node_init(&one, loop, 1, NULL);
 	for (int i = 0; i < 60; i++) {
 		size_t bit = rng_below(&rng, 8 * sizeof(bytes));
-		int fd = raw_connect(&one);
-		char byte;
+		struct raw_peer raw = raw_peer_connect(&one, LINK_KEYED);
 
 		envelope_encode(bytes, &sample, body);
-		CU_ASSERT_EQUAL(write(fd, bytes, sizeof(bytes)), sizeof(bytes));
+		raw_peer_write(&raw, slice_of(bytes, sizeof(bytes)));
 		bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
-		CU_ASSERT_EQUAL(write(fd, bytes, sizeof(bytes)), sizeof(bytes));
+		raw_peer_write(&raw, slice_of(bytes, sizeof(bytes)));
 		bytes[bit / 8] ^= (uint8_t)(1u << bit % 8);
 		NODE_AWAIT(has_malformed, &one);
 		one.gaps++;
 		CU_ASSERT_EQUAL(one.frames, one.gaps);
-		CU_ASSERT_EQUAL(read(fd, &byte, 1), 0);
-		close(fd);
+		CU_ASSERT_TRUE(raw_peer_is_closed(&raw));
+		raw_peer_close(&raw);
 	}
 	node_deinit(&one);
 	loop_close(loop);
@@ -254,7 +237,7 @@ envelopes_arrive_whole_however_they_are_cut(void)
 	struct loop *loop = loop_create();
 	struct buffer stream = {0};
 	struct node one;
-	int fd;
+	struct raw_peer raw;
 
 	for (uint64_t i = 0; i < 300; i++) {
 		uint8_t head[ENVELOPE_HEAD_BYTES];
@@ -269,88 +252,33 @@ envelopes_arrive_whole_however_they_are_cut(void)
 		buffer_append(&stream, body, size);
 	}
 	node_init(&one, loop, 1, NULL);
-	fd = raw_connect(&one);
+	raw = raw_peer_connect(&one, LINK_KEYED);
 	while (buffer_size(&stream) > 0) {
 		size_t size = 1 + rng_below(&rng, 700);
 
 		if (size > buffer_size(&stream))
 			size = buffer_size(&stream);
-		CU_ASSERT_EQUAL_FATAL(
-		    write(fd, stream.data + stream.start, size), size);
+		raw_peer_write(
+		    &raw, slice_of(stream.data + stream.start, size));
 		buffer_consume(&stream, size);
 		if (rng_below(&rng, 4) == 0)
 			node_loop_pass(loop, 1);
 	}
 	NODE_AWAIT(has_last_of_raw, &one);
 	CU_ASSERT_EQUAL(one.next, 299);
-	close(fd);
+	raw_peer_close(&raw);
 	buffer_deinit(&stream);
 	node_deinit(&one);
 	loop_close(loop);
 }
 
-/* A listening socket that says what it is told to. */
-static int
-raw_listen(char address[32])
-{
-	struct sockaddr_in name = {
-	    .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-	socklen_t size = sizeof(name);
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-
-	CU_ASSERT_TRUE_FATAL(fd >= 0);
-	CU_ASSERT_EQUAL_FATAL(
-	    bind(fd, (struct sockaddr *)&name, sizeof(name)), 0);
-	CU_ASSERT_EQUAL_FATAL(listen(fd, 16), 0);
-	CU_ASSERT_EQUAL_FATAL(
-	    getsockname(fd, (struct sockaddr *)&name, &size), 0);
-	snprintf(address, 32, "127.0.0.1:%u", ntohs(name.sin_port));
-	return fd;
-}
-
-struct accepting {
-	int listening;
-	int fd;
-};
-
-static bool
-has_accepted(void *context)
-{
-	struct accepting *accepting = context;
-
-	accepting->fd = accept(accepting->listening, NULL, NULL);
-	return accepting->fd >= 0;
-}
-
-static int
-raw_accept(struct loop *loop, int listening)
-{
-	struct accepting accepting = {listening, -1};
-
-	CU_ASSERT_TRUE_FATAL(
-	    node_loop_await(loop, has_accepted, &accepting, NODE_PATIENCE_MS));
-	return accepting.fd;
-}
-
 static void
-raw_pong(int fd)
+raw_pong(struct raw_peer *raw)
 {
 	static const struct envelope pong = {
 	    .kind = ENVELOPE_PONG, .sender = 2, .incarnation = 5};
-	uint8_t head[ENVELOPE_HEAD_BYTES];
 
-	envelope_encode(head, &pong, SLICE_EMPTY);
-	CU_ASSERT_EQUAL(write(fd, head, sizeof(head)), sizeof(head));
-}
-
-/* The other side has closed it. */
-static bool
-is_let_go(void *context)
-{
-	const int *fd = context;
-	char byte;
-
-	return recv(*fd, &byte, 1, MSG_DONTWAIT) == 0;
+	raw_peer_send(raw, &pong, SLICE_EMPTY);
 }
 
 static void
@@ -359,14 +287,15 @@ who_dials_and_says_nothing_is_let_go(void)
 	struct loop *loop = loop_create();
 	struct node one;
 	uint64_t began_ms = loop_now_ms(loop);
-	int fd;
+	struct raw_peer raw;
 
 	node_init(&one, loop, 1, NULL);
-	fd = raw_connect(&one);
-	CU_ASSERT_TRUE(node_loop_await(loop, is_let_go, &fd, NODE_PATIENCE_MS));
+	raw = raw_peer_connect(&one, LINK_KEYED);
+	CU_ASSERT_TRUE(
+	    node_loop_await(loop, raw_peer_is_closed, &raw, NODE_PATIENCE_MS));
 	/* Not before it had its time. */
 	CU_ASSERT_TRUE(loop_now_ms(loop) >= began_ms + 4000);
-	close(fd);
+	raw_peer_close(&raw);
 	node_deinit(&one);
 	loop_close(loop);
 }
@@ -380,14 +309,14 @@ peer_that_falls_silent_is_given_up_and_dialed_anew(void)
 	struct buffer large = {0};
 	struct node one;
 	char address[32];
-	int listening = raw_listen(address);
+	int listening = raw_peer_listen(address);
 	size_t peer;
-	int fd;
+	struct raw_peer raw;
 
 	node_init(&one, loop, 1, NULL);
 	peer = node_dial(&one, "two", address, 2);
-	fd = raw_accept(loop, listening);
-	raw_pong(fd);
+	raw = raw_peer_accept(loop, listening, LINK_KEYED);
+	raw_pong(&raw);
 	NODE_AWAIT(node_is_up, &one);
 	/* It reads nothing: what waits stays within its bounds, twice. */
 	memset(buffer_reserve(&large, 100000), 0, 100000);
@@ -402,15 +331,15 @@ peer_that_falls_silent_is_given_up_and_dialed_anew(void)
 	}
 	CU_ASSERT_TRUE(status.dropped > 0);
 	CU_ASSERT_TRUE(node_loop_await(loop, node_is_down, &one, 3000));
-	close(fd);
+	raw_peer_close(&raw);
 	/* The next one. What was queued is not sent on it. */
-	fd = raw_accept(loop, listening);
-	raw_pong(fd);
+	raw = raw_peer_accept(loop, listening, LINK_KEYED);
+	raw_pong(&raw);
 	NODE_AWAIT(node_is_up, &one);
 	transport_peer_status(one.transport, peer, &status);
 	CU_ASSERT_EQUAL(status.links, 2);
 	CU_ASSERT_EQUAL(status.queued_bytes, 0);
-	close(fd);
+	raw_peer_close(&raw);
 	close(listening);
 	buffer_deinit(&large);
 	node_deinit(&one);
@@ -424,22 +353,22 @@ process_that_was_stopped_itself_blames_nobody(void)
 	struct transport_peer_status status;
 	struct node one;
 	char address[32];
-	int listening = raw_listen(address);
+	int listening = raw_peer_listen(address);
 	size_t peer;
-	int fd;
+	struct raw_peer raw;
 
 	node_init(&one, loop, 1, NULL);
 	peer = node_dial(&one, "two", address, 2);
-	fd = raw_accept(loop, listening);
-	raw_pong(fd);
+	raw = raw_peer_accept(loop, listening, LINK_KEYED);
+	raw_pong(&raw);
 	NODE_AWAIT(node_is_up, &one);
 	usleep(1500000);
-	raw_pong(fd);
+	raw_pong(&raw);
 	node_loop_pass(loop, 100);
 	transport_peer_status(one.transport, peer, &status);
 	CU_ASSERT_TRUE(status.is_up);
 	CU_ASSERT_EQUAL(status.links, 1);
-	close(fd);
+	raw_peer_close(&raw);
 	close(listening);
 	node_deinit(&one);
 	loop_close(loop);
@@ -528,9 +457,9 @@ peers_may_be_removed_when_their_loss_is_told(void)
 	struct node three;
 	struct error err;
 	char address[32];
-	int listening = raw_listen(address);
+	int listening = raw_peer_listen(address);
 	size_t peer = node_pair_init(&one, &two, loop, NULL);
-	int fd;
+	struct raw_peer raw;
 
 	one.removes_lost = true;
 	node_deinit(&two);
@@ -543,12 +472,12 @@ peers_may_be_removed_when_their_loss_is_told(void)
 	    &err);
 	NODE_AWAIT(node_is_down, &one);
 	CU_ASSERT_EQUAL(node_dial(&one, "raw", address, 4), peer);
-	fd = raw_accept(loop, listening);
-	raw_pong(fd);
+	raw = raw_peer_accept(loop, listening, LINK_KEYED);
+	raw_pong(&raw);
 	NODE_AWAIT(node_is_up, &one);
 	NODE_AWAIT(node_is_down, &one);
 	node_loop_pass(loop, 20);
-	close(fd);
+	raw_peer_close(&raw);
 	close(listening);
 	node_deinit(&one);
 	node_deinit(&three);

@@ -1,0 +1,29 @@
+/* tls_private - a session, as the files of common/tls share it. */
+#ifndef COMMON_TLS_TLS_PRIVATE_H
+#define COMMON_TLS_TLS_PRIVATE_H
+
+#include <openssl/ssl.h>
+
+#include "common/tls/tls.h"
+
+struct tls_session {
+	enum tls_use use;
+	SSL *ssl;
+	BIO *input; /* both are the ssl's, and in memory */
+	BIO *output;
+	struct trust_check
+	    *check; /* changes even in a const session; or NULL */
+	/* Of the record that is arriving: */
+	unsigned header_bytes; /* that have arrived; 0 once it is complete */
+	uint16_t missing_bytes; /* of its body */
+	bool has_failed;
+	/* For tls_psk.h: */
+	uint8_t key[TLS_PSK_BYTES];
+	bool has_key;
+	bool is_anonymous;
+};
+
+/* Returns a session that is neither the dialing nor the listening side yet. */
+struct tls_session *tls_session_of_context(SSL_CTX *context, enum tls_use use);
+
+#endif
