@@ -229,6 +229,14 @@ config_imply_users(struct config *config)
 	access->text = mem_dup_string("users");
 }
 
+bool
+config_has_password(const struct config *config)
+{
+	return config_is(config, CONFIG_ACCESS, "users") &&
+	    (!config_is(config, CONFIG_PASSWORD, "none") ||
+		!config_is(config, CONFIG_PASSWORD_FILE, "none"));
+}
+
 void
 config_copy(
     struct config *config, const struct config *from, enum config_key key)

@@ -63,6 +63,9 @@ void config_copy(
  */
 void config_imply_users(struct config *config);
 
+/* Returns true if a password is configured, and clients must log in. */
+bool config_has_password(const struct config *config);
+
 /* How messages name a setting: by where its value was written. */
 #define CONFIG_NAME_BYTES_MAX (CONFIG_PLACE_BYTES_MAX + SCHEMA_NAME_BYTES_MAX)
 void config_name(const struct config *config, enum config_key key,

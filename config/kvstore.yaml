@@ -190,8 +190,8 @@ auth:
   # auth.access is users, otherwise none; tcp: only tcp.addr, and without a
   # login if auth.access is local.
   other_hosts: auto
-  # Name of the first user, which is created with full permissions if no user
-  # exists and a password is set.
+  # Name of the first user, which has the configured password, and is created
+  # with full permissions.
   user: default
   # File with the first user's password; sets auth.access to users.
   password_file: none

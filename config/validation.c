@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/codec/placeholder.h"
 #include "config/announce.h"
 #include "common/codec/save_rules.h"
 #include "config/cluster.h"
@@ -206,6 +207,19 @@ check_shards(const struct config *config, struct error *err)
 	return STATUS_OK;
 }
 
+static enum status
+check_password(
+    const struct config *config, enum config_key key, struct error *err)
+{
+	char name[CONFIG_NAME_BYTES_MAX];
+
+	if (placeholder_check_password(
+		slice_of_string(config_text(config, key)), err) == STATUS_OK)
+		return STATUS_OK;
+	config_name(config, key, name);
+	return place_prepend(err, name);
+}
+
 enum status
 config_check(const struct config *config, struct error *err)
 {
@@ -220,7 +234,9 @@ config_check(const struct config *config, struct error *err)
 		return error_set(err, STATUS_INVALID,
 		    "auth.password and auth.password_file are both set "
 		    "(KVSTORE_PASSWORD, KVSTORE_PASSWORD_FILE); remove one");
-	if (cluster_check(config, err) != STATUS_OK ||
+	if (check_password(config, CONFIG_PASSWORD, err) != STATUS_OK ||
+	    check_password(config, CONFIG_SHARDS_PASSWORD, err) != STATUS_OK ||
+	    cluster_check(config, err) != STATUS_OK ||
 	    check_tls(config, err) != STATUS_OK ||
 	    check_addresses(config, err) != STATUS_OK ||
 	    check_socket(config, err) != STATUS_OK ||

@@ -16,11 +16,14 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "common/ipc/password_state.h"
 #include "common/ipc/start_gate.h"
 #include "common/ipc/supervisor_client.h"
 #include "common/log/log.h"
+#include "common/os/file.h"
 #include "common/os/processors.h"
 #include "common/os/usable_memory.h"
+#include "common/store/password_record.h"
 #include "config/config.h"
 #include "supervisor/control/control_socket.h"
 #include "supervisor/control/requests.h"
@@ -61,6 +64,39 @@ exit_code_of(enum status status)
 	}
 }
 
+/*
+ * Without a record, a password is not a change: the node has been upgraded, or
+ * is new and may join a cluster whose password has changed since.
+ */
+static void
+note_no_password(const struct supervisor *supervisor)
+{
+	bool is_restored = data_directory_is_restored(supervisor->data);
+	struct error err;
+
+	if ((is_restored || !config_has_password(supervisor->config)) &&
+	    password_record_note_none(data_directory_path(supervisor->data),
+		is_restored, &err) != STATUS_OK)
+		log_event(LOG_WARN, "password_not_recorded", "reason=\"%s\"",
+		    err.text);
+}
+
+/* The other frontends may be ready before the one that applies the password. */
+static enum status
+hold_logins(const struct supervisor *supervisor, struct error *err)
+{
+	const struct password_state state = {.holds_logins = true};
+	struct file *file;
+
+	if (!config_has_password(supervisor->config))
+		return STATUS_OK;
+	if (password_state_open(runtime_directory_path(supervisor->runtime),
+		&state, &file, err) != STATUS_OK)
+		return err->code;
+	file_close(file);
+	return STATUS_OK;
+}
+
 static enum status
 open_directories(struct supervisor *supervisor, struct error *err)
 {
@@ -78,6 +114,7 @@ open_directories(struct supervisor *supervisor, struct error *err)
 	if (!cluster_is_wanted(supervisor->config) &&
 	    data_directory_check_alone(supervisor->data, err) != STATUS_OK)
 		return err->code;
+	note_no_password(supervisor);
 	options.data_path = data_directory_path(supervisor->data);
 	options.store_id = data_directory_store_id(supervisor->data);
 	if (runtime_directory_open(&options, &supervisor->runtime, err) !=
@@ -85,6 +122,7 @@ open_directories(struct supervisor *supervisor, struct error *err)
 	    data_directory_note_runtime(supervisor->data,
 		runtime_directory_path(supervisor->runtime),
 		err) != STATUS_OK ||
+	    hold_logins(supervisor, err) != STATUS_OK ||
 	    release_change_begin_trial(supervisor, err) != STATUS_OK)
 		return err->code;
 	if (reexec_needs_gate(supervisor->reexec) &&

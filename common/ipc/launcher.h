@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #define LAUNCHER_VARIABLE "KV_REDIS_IMAGE"
+#define LAUNCHER_PASSWORD_VARIABLE "KV_REDIS_IMAGE_HAS_PASSWORD"
 #define LAUNCHER_SOCKET_NAME "launcher.sock" /* in the runtime directory */
 
 /* A request is one byte. Its reply is a line of the Redis protocol. */
@@ -23,6 +24,13 @@ static inline bool
 launcher_is_present(void)
 {
 	return getenv(LAUNCHER_VARIABLE) != NULL;
+}
+
+/* Returns true if the launcher has stored a configured password. */
+static inline bool
+launcher_has_password(void)
+{
+	return getenv(LAUNCHER_PASSWORD_VARIABLE) != NULL;
 }
 
 #endif

@@ -1,6 +1,7 @@
 #include "common/ipc/password_state.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/buffer.h"
 #include "common/os/file.h"
@@ -47,6 +48,16 @@ password_state_open(const char *runtime_directory,
 		*out = NULL;
 	}
 	return status;
+}
+
+void
+password_state_clear(const char *runtime_directory)
+{
+	char path[PATH_BYTES_MAX];
+
+	path_join(path, runtime_directory, FILE_NAME);
+	/* After a failed reload, the previous worker writes to it again. */
+	(void)!truncate(path, 0);
 }
 
 void

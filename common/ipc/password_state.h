@@ -3,9 +3,9 @@
  * (auth.password or auth.password_file).
  *
  * The first TCP worker keeps the file `password-state` in the runtime directory
- * current (frontend/core/auth/configured_password.h). It judges by this node's
- * own store, so it needs no leader, and lags as far as that store does. A
- * change of the user shows within PASSWORD_STATE_PERIOD_MS.
+ * current (frontend/core/password/README.md). It judges by this node's own
+ * store, so it needs no leader, and lags as far as that store does. A change of
+ * the user shows within PASSWORD_STATE_PERIOD_MS.
  *
  * Reading opens one small file in memory, and never waits for the writer. All
  * processes are of one release, so the struct is stored as it is.
@@ -57,6 +57,9 @@ struct password_state password_state_read(const char *runtime_directory);
 enum status password_state_open(const char *runtime_directory,
     const struct password_state *state, struct file **out,
     struct error *err) MUST_CHECK;
+
+/* Empties the file, if there is one: the node has no password any more. */
+void password_state_clear(const char *runtime_directory);
 
 /* Overwrites the state in place, which a full file system allows too. */
 void

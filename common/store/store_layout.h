@@ -15,6 +15,7 @@
 #define STORE_LOCK_NAME "lock" /* held by the server and its workers */
 #define STORE_IDENTITY_NAME "store"
 #define STORE_INSTANCE_NAME "instance" /* supervisor/FORMAT.md */
+#define STORE_PASSWORD_NAME "last-password" /* password_record.h */
 #define STORE_RESTORING_NAME "restoring" /* until it has all its parts */
 #define STORE_UNUSED_NAME "unused" /* until the store was first opened */
 /* With each file, the first write enables the rules of that release. */

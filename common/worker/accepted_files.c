@@ -69,9 +69,8 @@ set_content(size_t index, struct slice content)
 {
 	struct file_verdict *verdict = &report.files[index];
 
-	if (verdict->is_optional ||
-	    (verdict->has_content &&
-		slice_equal(buffer_slice(&contents[index]), content)))
+	if (verdict->has_content &&
+	    slice_equal(buffer_slice(&contents[index]), content))
 		return;
 	buffer_forget(&contents[index]);
 	buffer_append_slice(&contents[index], content);
@@ -239,23 +238,6 @@ accepted_files_is_removed(const struct accepted_file *file)
 	is_removed = is_removed && now_ms - *since_ms >= REMOVAL_MS;
 	CHECK(pthread_mutex_unlock(&lock) == 0);
 	return is_removed;
-}
-
-void
-accepted_files_release(const struct accepted_file *file)
-{
-	size_t i;
-
-	if (!is_open)
-		return;
-	CHECK(pthread_mutex_lock(&lock) == 0);
-	i = find_entry(file->key, file->path);
-	buffer_forget(&contents[i]);
-	report.files[i].hash = 0;
-	report.files[i].has_content = false;
-	report.files[i].is_optional = true;
-	is_reported = false;
-	CHECK(pthread_mutex_unlock(&lock) == 0);
 }
 
 void

@@ -63,9 +63,6 @@ void accepted_files_set(const struct accepted_file *file,
  */
 bool accepted_files_is_removed(const struct accepted_file *file);
 
-/* No process needs the file any more: its content is no longer kept. */
-void accepted_files_release(const struct accepted_file *file);
-
 /* Sends the verdicts, unless the supervisor has them already. */
 void accepted_files_report(void);
 

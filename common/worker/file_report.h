@@ -23,8 +23,6 @@ struct file_verdict {
 	char key[FILE_REPORT_KEY_BYTES]; /* of the worker's setting; "": none */
 	uint64_t hash; /* hash64() of the content in use */
 	uint8_t has_content; /* which a successor would need */
-	uint8_t
-	    is_optional; /* the file has served its purpose, and may be gone */
 	char refusal[ERROR_TEXT_BYTES_MAX]; /* "": the file is accepted */
 };
 

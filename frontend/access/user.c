@@ -39,6 +39,8 @@ user_drop_secret(struct user *user, size_t at)
 	buffer_deinit(&user->secrets[at]);
 	memmove(&user->secrets[at], &user->secrets[at + 1],
 	    (--user->secret_count - at) * sizeof(*user->secrets));
+	memmove(&user->secret_sources[at], &user->secret_sources[at + 1],
+	    user->secret_count - at);
 }
 
 static void
@@ -46,7 +48,7 @@ drop_secrets(struct user *user)
 {
 	while (user->secret_count > 0)
 		user_drop_secret(user, user->secret_count - 1);
-	user->needs_no_password = false;
+	user->needs_no_password = user->admits_other_hosts = false;
 }
 
 static void
@@ -74,6 +76,7 @@ user_close(struct user *user)
 	drop_keys(user);
 	drop_channels(user);
 	mem_free(user->secrets);
+	mem_free(user->secret_sources);
 	mem_free(user->keys);
 	mem_free(user->channels);
 	buffer_deinit(&user->command_rules);
@@ -121,11 +124,18 @@ user_list_secrets(const struct user *user, struct buffer *out)
 }
 
 void
-user_add_secret(struct user *user, struct slice text)
+user_add_secret(struct user *user, struct slice text, enum secret_source source)
 {
-	user->needs_no_password = false;
-	if (user_find_secret(user, text) != SIZE_MAX)
+	size_t index = user_find_secret(user, text);
+
+	user->needs_no_password = user->admits_other_hosts = false;
+	if (index != SIZE_MAX) {
+		user->secret_sources[index] |= (uint8_t)source;
 		return;
+	}
+	user->secret_sources =
+	    mem_resize(user->secret_sources, user->secret_count + 1);
+	user->secret_sources[user->secret_count] = (uint8_t)source;
 	user->secrets = mem_resize(
 	    user->secrets, (user->secret_count + 1) * sizeof(*user->secrets));
 	user->secrets[user->secret_count] = (struct buffer){0};
@@ -174,7 +184,7 @@ add_hash(struct user *user, struct slice rule, struct error *err)
 		return error_set(err, STATUS_INVALID,
 		    "The password hash must be exactly 64 characters and "
 		    "contain only lowercase hexadecimal characters");
-	user_add_secret(user, rule);
+	user_add_secret(user, rule, SECRET_ADDED);
 	return STATUS_OK;
 }
 
@@ -539,45 +549,6 @@ user_describe(const struct user *user, char end, struct buffer *out)
 		    (const char *)rule.data, end);
 }
 
-/* Returns true if `other` has a salted hash for each hash that it lacks. */
-static bool
-may_have_secrets_of(const struct user *other, const struct user *user)
-{
-	size_t missing_count = 0;
-	size_t salted_count = 0;
-
-	for (size_t i = 0; i < user->secret_count; i++) {
-		struct slice text = buffer_slice(&user->secrets[i]);
-
-		missing_count += !secret_is_slow(text) &&
-		    user_find_secret(other, text) == SIZE_MAX;
-	}
-	for (size_t i = 0; i < other->secret_count; i++) {
-		struct slice text = buffer_slice(&other->secrets[i]);
-
-		salted_count += secret_is_slow(text) &&
-		    user_find_secret(user, text) == SIZE_MAX;
-	}
-	return missing_count <= salted_count;
-}
-
-bool
-user_may_equal(const struct user *a, const struct user *b)
-{
-	struct buffer a_rules = {0};
-	struct buffer b_rules = {0};
-	bool have_same_rules;
-
-	user_describe(a, '\0', &a_rules);
-	user_describe(b, '\0', &b_rules);
-	have_same_rules =
-	    slice_equal(buffer_slice(&a_rules), buffer_slice(&b_rules));
-	buffer_deinit(&a_rules);
-	buffer_deinit(&b_rules);
-	return have_same_rules && a->secret_count == b->secret_count &&
-	    may_have_secrets_of(a, b);
-}
-
 void
 user_encode(const struct user *user, struct buffer *out)
 {
@@ -588,12 +559,17 @@ user_encode(const struct user *user, struct buffer *out)
 	stored_rules_append_preamble(
 	    buffer_slice(&user->command_rules), &rules);
 	describe_without_commands(user, '\0', &rules);
+	/* Release 0.7.0 ignores a repeated rule or secret. */
+	if (user->admits_other_hosts)
+		buffer_printf(&rules, "nopass%c", '\0');
 	stored_rules_append_previous(
 	    buffer_slice(&user->command_rules), &rules);
-	user_list_secrets(user, &secrets);
-	for (size_t i = 0; i < user->secret_count; i++)
+	for (size_t i = 0; i < user->secret_count; i++) {
+		for (unsigned copy = 0; copy < user->secret_sources[i]; copy++)
+			sized_append(&secrets, buffer_slice(&user->secrets[i]));
 		if (secret_names_cost(buffer_slice(&user->secrets[i])))
 			format = FORMAT;
+	}
 	buffer_append_byte(out, format);
 	sized_append(out, buffer_slice(&rules));
 	sized_append(out, buffer_slice(&secrets));
@@ -626,6 +602,10 @@ apply_stored(struct user *user, struct slice rules, struct error *err)
 	while (rules.size > 0 && text_cut(&rules, '\0', &rule)) {
 		struct slice name;
 
+		if (user->needs_no_password && slice_is_word(rule, "nopass")) {
+			user->admits_other_hosts = true;
+			continue;
+		}
 		if (!is_command_rule(rule)) {
 			if (user_apply(user, rule, err) != STATUS_OK)
 				return err->code;
@@ -662,10 +642,17 @@ decode_secrets(struct user *user, struct slice secrets, struct error *err)
 	struct slice secret;
 
 	while (secrets.size > 0) {
+		size_t index;
+
 		if (!sized_take(&secrets, &secret) || !secret_is_text(secret))
 			return error_set(err, STATUS_CORRUPT,
 			    "a user has a malformed secret");
-		user_add_secret(user, secret);
+		index = user_find_secret(user, secret);
+		if (index == SIZE_MAX)
+			user_add_secret(user, secret, SECRET_ADDED);
+		else if (user->secret_sources[index] <
+		    SECRET_ADDED_AND_CONFIGURED)
+			user->secret_sources[index]++;
 	}
 	return STATUS_OK;
 }

@@ -44,10 +44,20 @@ struct key_rule {
 	uint8_t uses; /* of enum key_use; of channels: none */
 };
 
+/* Where a secret comes from. The entry lists the secret this many times. */
+enum secret_source {
+	SECRET_ADDED = 1, /* by kvctl or ACL SETUSER */
+	SECRET_CONFIGURED = 2, /* configured_secret.h */
+	SECRET_ADDED_AND_CONFIGURED = 3,
+};
+
 struct user {
 	bool is_on;
 	bool needs_no_password;
+	/* `nopass` was set while the node had a configured password. */
+	bool admits_other_hosts;
 	struct buffer *secrets; /* secret.h */
+	uint8_t *secret_sources; /* enum secret_source, for each secret */
 	size_t secret_count;
 	struct key_rule *keys;
 	size_t key_count;
@@ -85,8 +95,9 @@ user_apply(struct user *user, struct slice rule, struct error *err) MUST_CHECK;
 /* Applies blank-separated rules that cannot fail, such as constants. */
 void user_apply_valid(struct user *user, const char *rules);
 
-/* Keeps a secret as secret.h writes it. */
-void user_add_secret(struct user *user, struct slice text);
+/* Adds a secret as secret.h writes it, or only a source to the one it has. */
+void user_add_secret(
+    struct user *user, struct slice text, enum secret_source source);
 
 /*
  * Returns the secret's index, or SIZE_MAX if the user lacks it. Accepts NULL.
@@ -107,12 +118,6 @@ user_describe_key(const struct key_rule *key, char end, struct buffer *out);
 void user_describe_keys(const struct user *user, char end, struct buffer *out);
 void
 user_describe_channels(const struct user *user, char end, struct buffer *out);
-
-/*
- * Returns true if the users have the same rules, and can have the same secrets.
- * Salted hashes do not show whether two passwords are equal.
- */
-bool user_may_equal(const struct user *a, const struct user *b);
 
 /* As it is stored, secrets included. */
 void user_encode(const struct user *user, struct buffer *out);

@@ -1,6 +1,7 @@
 #include "frontend/access/user_change.h"
 
 #include "common/base/check.h"
+#include "common/base/word.h"
 #include "common/codec/append.h"
 #include "frontend/access/secret.h"
 #include "frontend/access/user.h"
@@ -22,6 +23,17 @@ user_needs_hash(struct slice rules)
 	return false;
 }
 
+bool
+user_sets_nopass(struct slice rules)
+{
+	struct slice rule;
+
+	while (sized_take(&rules, &rule))
+		if (slice_is_word(rule, "nopass"))
+			return true;
+	return false;
+}
+
 enum status
 user_check_memory(struct slice secrets, struct slice rules,
     const struct secret_limits *limits, struct error *err)
@@ -33,7 +45,7 @@ user_check_memory(struct slice secrets, struct slice rules,
 	struct slice item;
 
 	while (sized_take(&secrets, &item))
-		user_add_secret(user, item);
+		user_add_secret(user, item, SECRET_ADDED);
 	/* Earlier rules may remove secrets. user_change() reports bad rules. */
 	while (status == STATUS_OK && sized_take(&rules, &item)) {
 		if (is_password(item)) {

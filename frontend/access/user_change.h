@@ -27,6 +27,12 @@ struct user;
 bool user_needs_hash(struct slice rules);
 
 /*
+ * Returns true if one of the rules is `nopass`. On a node with a configured
+ * password, the caller then sets `admits_other_hosts` if `nopass` remains.
+ */
+bool user_sets_nopass(struct slice rules);
+
+/*
  * Returns INVALID if a password of the rules has to be compared with a secret
  * that needs too much memory. Call before user_hash(), which skips such a
  * secret: it may be the same password, which a later removal would leave valid.

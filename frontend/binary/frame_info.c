@@ -108,6 +108,9 @@ frame_info_run(struct frame_call *call)
 	    slice_of_string(hashing.is_small ? "small" : "standard"));
 	add_number(&list, "password_bytes_max", hashing.bytes_max);
 	if (server->settings != NULL &&
+	    identities_have_configured_password(server->settings))
+		add_number(&list, "configured_password", 1);
+	if (server->settings != NULL &&
 	    settings_has(server->settings, "sentinel_fd"))
 		add_number(&list, "sentinel", 1);
 	if (call->front != NULL)

@@ -27,11 +27,11 @@
 #include "frontend/core/bus.h"
 #include "frontend/core/eviction/evictor.h"
 #include "frontend/core/uses/use_history.h"
+#include "frontend/core/password/configured_password.h"
 #include "frontend/core/session/write_pacing.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/expiry/expiries.h"
-#include "frontend/core/first_user.h"
 #include "frontend/core/front_handover.h"
 #include "frontend/core/front_memory.h"
 #include "frontend/core/front_pause.h"
@@ -189,12 +189,13 @@ store_open(struct front *front, struct error *err)
 	if (write_client_open(front, err) != STATUS_OK ||
 	    reads_open(front, err) != STATUS_OK)
 		return err->code;
-	if (settings_has(front->settings, "janitor")) {
-		front->collector = collector_start(front);
-		front->expiries = expiries_start(front);
-		front->evictor = evictor_start(front);
-	}
-	return first_user_start(front, &front->first_user, err);
+	if (!settings_has(front->settings, "janitor"))
+		return STATUS_OK;
+	front->collector = collector_start(front);
+	front->expiries = expiries_start(front);
+	front->evictor = evictor_start(front);
+	return configured_password_start(
+	    front, &front->configured_password, err);
 }
 
 static unsigned
@@ -551,7 +552,7 @@ on_close(void *context)
 	bus_close(front->bus);
 	if (front->context != NULL)
 		front->role->close(front->context);
-	first_user_close(front->first_user);
+	configured_password_close(front->configured_password);
 	expiries_close(front->expiries);
 	watch_close(front->watch);
 	collector_close(front->collector);

@@ -11,6 +11,7 @@
 #include "common/worker/settings.h"
 #include "frontend/core/eviction/evictor.h"
 #include "frontend/core/front_memory.h"
+#include "frontend/core/password/configured_password.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/session_limits.h"
@@ -129,6 +130,7 @@ front_reconfigure(
 	view_reader_resize_cache(
 	    front->reader, settings_u64(settings, "cache_bytes"));
 	identities_reconfigure(front->identities);
+	configured_password_reconfigure(front->configured_password);
 	own_nodes_reconfigure(front->shard->nodes, settings);
 	if (front->reads != NULL)
 		reads_reconfigure(front->reads, front_read_consistency(front),

@@ -1,8 +1,10 @@
 $(call library,frontend/core,\
-    bridge_port.c bus.c first_user.c front_adopt.c front_memory.c front_pass.c front_port.c \
+    bridge_port.c bus.c front_adopt.c front_memory.c front_pass.c front_port.c \
     front_pause.c front_settings.c \
     worker/backlog_page.c worker/pause_page.c worker/state_file.c worker/worker_page.c \
     auth/digest_set.c auth/guesses.c auth/hash_permits.c auth/passwords.c \
+    password/configured_password.c password/open_users.c password/password_hashes.c \
+    password/password_setting.c password/user_scan.c \
     call/resp_selection.c call/task_snapshot.c call/tcp_ahead.c \
     call/tcp_call.c call/tcp_copies.c call/tcp_shared.c \
     collector/field_scan.c \
@@ -42,7 +44,7 @@ $(call library,frontend/core,\
     worker/client_limits.c worker/cpu_time.c worker/front.c worker/front_shard.c \
     worker/memory_quota.c worker/own_nodes.c worker/periodic_job.c \
     worker/request_monitor.c worker/tally.c,\
-    common/base common/log common/codec common/types common/command common/shard common/os\
+    common/base common/log common/codec common/types common/command common/shard common/os common/store\
     common/lsm/table common/lsm/view common/metrics common/handover common/loop common/net common/tls common/worker\
     common/ipc common/pubsub common/feed common/quota common/health common/executor frontend/write_client frontend/protocol\
     frontend/access,)

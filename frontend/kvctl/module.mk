@@ -46,7 +46,7 @@ $(call library,frontend/kvctl,\
     live/live_documents.c live/live_group.c live/live_import.c live/live_report.c live/live_snapshot.c \
     live/live_switch.c live/redis_check.c live/source_check.c \
     loader/import_documents.c loader/import_indexes.c loader/import_run.c loader/import_targets.c \
-    connect/crash_report.c node/backup_claim.c node/doctor.c node/limit_verbs.c node/refused_files.c \
+    connect/crash_report.c node/backup_claim.c node/doctor.c node/limit_verbs.c node/password_report.c node/refused_files.c \
     node/facts_source.c connect/ignored_endpoint.c connect/remote_facts.c \
     node/collection_sweep.c \
     node/index_verbs.c node/node_verbs.c node/worker_restart.c node/table_verbs.c node/user_verbs.c \

@@ -3,6 +3,7 @@
 #include "common/codec/json_field.h"
 #include "common/health/health_survey.h"
 #include "common/ipc/index_status.h"
+#include "common/ipc/password_state.h"
 #include "common/os/clock.h"
 #include "common/store/backup_status.h"
 #include "frontend/status/cluster_voters.h"
@@ -141,6 +142,30 @@ has_died(const json_t *indexer)
 	    !field_is(indexer, "last_exit", "");
 }
 
+static void
+add_password(json_t *facts)
+{
+	const struct password_state state = password_state_read(
+	    field_text(json_object_get(facts, "server"), "runtime_dir"));
+	const char *word = NULL;
+
+	if (state.is_write_delayed)
+		word = "not_stored";
+	else if (state.needs_reload)
+		word = "needs_reload";
+	else if (state.verdict == PASSWORD_REFUSED)
+		word = "outdated";
+	else if (state.keeps_former)
+		word = "keeps_former";
+	else if (state.verdict == PASSWORD_ACCEPTED && !state.holds_logins)
+		word = "current";
+	if (word != NULL)
+		json_object_set_new(facts, "password", json_string(word));
+	if (state.open_users[0] != '\0')
+		json_object_set_new(
+		    facts, "open_users", json_string(state.open_users));
+}
+
 void
 node_facts_add_files(json_t *facts)
 {
@@ -149,6 +174,7 @@ node_facts_add_files(json_t *facts)
 	struct buffer text = {0};
 
 	add_backups(facts);
+	add_password(facts);
 	survey_workers(json_object_get(facts, "server"), &survey);
 	add_requests(facts, &survey);
 	if (indexer == NULL)

@@ -16,6 +16,10 @@
  *   requests        a sentence for each of `reads`, `writes` and `scripts`
  *                   that stall or fail (common/health)
  *   indexes         an array (frontend/workers/indexer/index_report.h)
+ *   password        the configured one: "current", "outdated", "not_stored",
+ *                   "needs_reload" or "keeps_former" (password_state.h)
+ *   open_users      the names of users that admit other hosts without a secret
+ *                   although a password is configured, as one string
  *   writes          how the node takes writes, such as "taken" or "no_quorum"
  *   state           "ready", "degraded", "starting", "stopping" or "unknown"
  */
@@ -35,8 +39,8 @@
 bool node_facts_has_worker(const json_t *facts, const char *role);
 
 /*
- * Adds `backup_targets`, `archive`, `requests`, `index_problem` and
- * `indexer_failed`. Needs `server`.
+ * Adds `backup_targets`, `archive`, `requests`, `password`, `open_users`,
+ * `index_problem` and `indexer_failed`. Needs `server`.
  */
 void node_facts_add_files(json_t *facts);
 

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/ipc/launcher.h"
 #include "common/log/log.h"
 
 static void
@@ -44,6 +45,17 @@ admits_without_password(
 		has_nopass |= users->all[i].is_on;
 	}
 	return has_nopass;
+}
+
+void
+admission_note_password(const struct users *users)
+{
+	const struct declared_user *user =
+	    users_find(users, slice_of_string(USERS_DEFAULT));
+
+	if (users->has_password ||
+	    (user != NULL && !admits_without_password(users, user)))
+		setenv(LAUNCHER_PASSWORD_VARIABLE, "1", 1);
 }
 
 void

@@ -11,4 +11,10 @@
 void admission_apply(const struct translation *translation,
     const struct users *users, const struct store_record *record);
 
+/*
+ * Passes on to the servers whether a password is configured. Call before the
+ * users are stored, so that a declared `nopass` admits other hosts.
+ */
+void admission_note_password(const struct users *users);
+
 #endif

@@ -158,6 +158,7 @@ prepare(struct translation *translation, const struct users *users,
 	    enter_volume(translation->directory, err) != STATUS_OK)
 		return err->code;
 	variables_export(config);
+	admission_note_password(users);
 	status = volume_prepare(translation, STORE, &record, err);
 	if (status == STATUS_OK)
 		status = stored_settings_apply(

@@ -4,6 +4,7 @@
 
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/codec/placeholder.h"
 #include "common/os/path.h"
 
 static void
@@ -25,9 +26,12 @@ check_rules(struct declared_user *declared, struct error *err)
 
 	while (status == STATUS_OK && rest.size > 0) {
 		(void)text_cut(&rest, '\0', &rule);
-		if (text_take(&rule, ">"))
+		if (text_take(&rule, ">")) {
 			user->needs_no_password = false;
-		else if (!text_take(&rule, "<"))
+			status = placeholder_check_password(rule, err);
+			continue;
+		}
+		if (!text_take(&rule, "<"))
 			status = user_apply(user, rule, err);
 		/* A word without a sign may be a part of a password. */
 		if (status != STATUS_OK && rule.size > 0 &&
@@ -134,7 +138,7 @@ complete_users(struct users *users, const struct translation *translation,
 
 	if (users->count == 0 && buffer_size(&users->denials) == 0)
 		return STATUS_OK;
-	/* The server creates its first user only in a store that has none. */
+	/* Declared rules would undo the password that the server applies. */
 	if (!config_is(config, CONFIG_PASSWORD, "none") ||
 	    !config_is(config, CONFIG_PASSWORD_FILE, "none"))
 		return error_set(err, STATUS_INVALID,

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/text.h"
+#include "common/codec/placeholder.h"
 #include "config/environment.h"
 #include "config/validation.h"
 #include "frontend/access/secret_line.h"
@@ -106,6 +107,9 @@ import_password(
 		}
 		unsetenv(names[i]);
 	}
+	if (placeholder_check_password(
+		slice_of_string(translation->password), err) != STATUS_OK)
+		return error_wrap(err, "requirepass or REDIS_PASSWORD");
 	return STATUS_OK;
 }
 

@@ -59,21 +59,14 @@ changes_list_waiting(
 
 void
 changes_list(const struct config *now, const struct config *next,
-    const struct unapplied *unapplied, struct buffer *out)
+    const struct unapplied *unapplied, bool has_new_password,
+    struct buffer *out)
 {
-	enum config_key password = config_is(next, CONFIG_PASSWORD_FILE, "none")
-	    ? CONFIG_PASSWORD
-	    : CONFIG_PASSWORD_FILE;
-
 	changes_list_waiting(unapplied, "wait", out);
-	if (unapplied->has_password) {
-		answer_list_begin(out, "ignored");
-		answer_list_add(out, schema_key(password)->path);
-		buffer_append_byte(out, ']');
-	}
 	answer_list_begin(out, "changed");
 	for (int i = 0; i < CONFIG_KEY_COUNT; i++)
-		if (!config_is_same(now, next, (enum config_key)i))
+		if (!config_is_same(now, next, (enum config_key)i) ||
+		    (i == CONFIG_PASSWORD_FILE && has_new_password))
 			answer_list_add(
 			    out, schema_key((enum config_key)i)->path);
 	buffer_append_byte(out, ']');
@@ -89,9 +82,4 @@ changes_log(const struct unapplied *unapplied)
 			    "setting=%s text=\"this change takes effect when "
 			    "the server restarts\"",
 			    schema_key((enum config_key)i)->path);
-	if (unapplied->has_password)
-		log_event(LOG_WARN, "password_not_applied",
-		    "text=\"the configured password only creates the first "
-		    "user; to change a user's password, run 'kvctl user set "
-		    "USER resetpass --password-file FILE'\"");
 }

@@ -16,8 +16,6 @@ struct config;
 struct unapplied {
 	bool waits[CONFIG_KEY_COUNT]; /* until the server restarts */
 	bool server_waits; /* its program does, too */
-	/* The configured password, which only creates the first user. */
-	bool has_password;
 };
 
 /*
@@ -32,9 +30,13 @@ enum status changes_keep_fixed(const struct config *now, struct config *next,
 void changes_list_waiting(
     const struct unapplied *unapplied, const char *name, struct buffer *out);
 
-/* Appends the members "wait", "ignored" and "changed", after others. */
+/*
+ * Appends the members "wait" and "changed", after others. `has_new_password`
+ * concerns the content of auth.password_file.
+ */
 void changes_list(const struct config *now, const struct config *next,
-    const struct unapplied *unapplied, struct buffer *out);
+    const struct unapplied *unapplied, bool has_new_password,
+    struct buffer *out);
 
 /* Logs the end of a reload, which may have had no client to reply to. */
 void changes_log(const struct unapplied *unapplied);

@@ -21,7 +21,6 @@ struct verdicts {
 struct refusal {
 	const char *path;
 	char reason[ERROR_TEXT_BYTES_MAX];
-	bool is_fault;
 	bool needs_reload; /* only root can read it, so no worker watches it */
 };
 
@@ -48,8 +47,7 @@ add_verdicts(const struct child *child, struct verdicts *out)
 			continue;
 		if (verdict->has_content)
 			out->is_needed[file->setting] = true;
-		if (verdict->refusal[0] != '\0' &&
-		    (*refusal == NULL || (*refusal)->is_optional))
+		if (verdict->refusal[0] != '\0' && *refusal == NULL)
 			*refusal = verdict;
 	}
 }
@@ -66,7 +64,7 @@ static void
 describe_refusal(const struct config *config, enum config_key setting,
     const struct file_verdict *verdict, struct refusal *out)
 {
-	struct error err = {.code = STATUS_OK};
+	struct error err;
 
 	out->path = config_text(config, setting);
 	out->needs_reload = named_files_is_hidden(out->path) &&
@@ -77,28 +75,28 @@ describe_refusal(const struct config *config, enum config_key setting,
 	else
 		snprintf(out->reason, sizeof(out->reason), "%.*s",
 		    ERROR_TEXT_BYTES_MAX - 1, verdict->refusal);
-	out->is_fault = !verdict->is_optional || err.code != STATUS_NOT_FOUND;
 }
 
-/* Logs the changes, and lists the settings whose refusal is a fault. */
+/* Logs the changes, and lists the settings whose files are refused. */
 static void
 list_faults(struct supervisor *supervisor, const struct verdicts *verdicts,
     struct buffer *list)
 {
 	for (enum config_key i = 0; i < CONFIG_KEY_COUNT; i++) {
 		const char *name = schema_key(i)->path;
+		bool is_refused = verdicts->refusals[i] != NULL;
 		struct refusal refusal = {0};
 
-		if (verdicts->refusals[i] != NULL)
+		if (is_refused) {
 			describe_refusal(supervisor->config, i,
 			    verdicts->refusals[i], &refusal);
-		if (refusal.is_fault)
 			buffer_printf(list, "%s\n", name);
-		if (refusal.is_fault == supervisor->is_file_refused[i])
+		}
+		if (is_refused == supervisor->is_file_refused[i])
 			continue;
-		supervisor->is_file_refused[i] = refusal.is_fault;
+		supervisor->is_file_refused[i] = is_refused;
 		supervisor->are_refusals_written = false;
-		if (refusal.is_fault)
+		if (is_refused)
 			log_event(LOG_WARN, "file_refused",
 			    "setting=%s path=\"%s\" reason=\"%s\"", name,
 			    refusal.path, refusal.reason);
@@ -206,8 +204,7 @@ file_reports_append(const struct supervisor *supervisor, struct buffer *json)
 		    json, "%s{\"setting\":\"%s\"", comma, schema_key(i)->path);
 		json_member_text(json, "path", refusal.path);
 		json_member_text(json, "reason", refusal.reason);
-		buffer_printf(json, ",\"fault\":%s,\"needs_reload\":%s}",
-		    refusal.is_fault ? "true" : "false",
+		buffer_printf(json, ",\"fault\":true,\"needs_reload\":%s}",
 		    refusal.needs_reload ? "true" : "false");
 		comma = ",";
 	}

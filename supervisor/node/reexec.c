@@ -162,7 +162,8 @@ reexec_load(struct reexec *reexec, struct config *config,
 	read_settings(reexec, &before);
 	if (changes_keep_fixed(&before, config, unapplied->waits, err) ==
 	    STATUS_OK)
-		changes_list(&before, config, unapplied, &reexec->changes);
+		changes_list(
+		    &before, config, unapplied, false, &reexec->changes);
 	else
 		exit_code = EX_CONFIG;
 	config_deinit(&before);

@@ -7,6 +7,7 @@
 
 #include "common/base/mem.h"
 #include "common/base/version.h"
+#include "common/ipc/password_state.h"
 #include "common/log/log.h"
 #include "common/os/path.h"
 #include "common/os/read_right.h"
@@ -20,6 +21,7 @@
 #include "supervisor/node/release_change.h"
 #include "supervisor/plan/configuration.h"
 #include "supervisor/plan/named_files.h"
+#include "supervisor/resources/runtime_directory.h"
 #include "supervisor/workers/count_request.h"
 #include "supervisor/workers/live_settings.h"
 
@@ -29,6 +31,8 @@ struct reload {
 	struct plan *plan;
 	enum worker_change changes[PLAN_WORKERS_MAX];
 	struct unapplied unapplied;
+	uint64_t password_mark; /* named_files_password_mark() */
+	bool has_new_password; /* in its file */
 	int *client;
 	struct buffer *answer;
 };
@@ -39,14 +43,24 @@ is_same(const struct buffer *a, const struct buffer *b)
 	return slice_equal(buffer_slice(a), buffer_slice(b));
 }
 
+static bool
+applies_password(const struct worker_plan *plan)
+{
+	for (size_t i = 0; i < plan->file_count; i++)
+		if (plan->files[i].setting == CONFIG_PASSWORD_FILE)
+			return plan->role == WORKER_TCP;
+	return false;
+}
+
 static enum worker_change
-find_change(const struct supervisor *supervisor, const struct child *child,
+find_change(const struct reload *reload, const struct child *child,
     const struct worker_plan *next)
 {
-	if (programs_is_replaced(
-		&supervisor->programs, roles[child->plan->role].program))
+	if (programs_is_replaced(&reload->supervisor->programs,
+		roles[child->plan->role].program))
 		return WORKER_RESTARTED;
-	if (is_same(&child->plan->settings, &next->settings))
+	if (is_same(&child->plan->settings, &next->settings) &&
+	    !(reload->has_new_password && applies_password(next)))
 		return WORKER_UNCHANGED;
 	return child->state == CHILD_READY &&
 		live_settings_suffice(child->plan, next)
@@ -111,7 +125,7 @@ plan_workers(struct reload *reload)
 	reload->plan = supervisor_make_plan(supervisor);
 	supervisor->config = before;
 	for (size_t i = 0; i < supervisor->child_count; i++)
-		reload->changes[i] = find_change(supervisor,
+		reload->changes[i] = find_change(reload,
 		    &supervisor->children[i], &reload->plan->workers[i]);
 }
 
@@ -119,15 +133,11 @@ static void
 run(struct reload *reload, bool is_dry)
 {
 	struct supervisor *supervisor = reload->supervisor;
-	uint64_t mark = named_files_password_mark(reload->next);
 
-	/* A password that is set for the first time does create a user. */
-	reload->unapplied.has_password = mark != 0 &&
-	    supervisor->password_mark != 0 && mark != supervisor->password_mark;
 	buffer_printf(reload->answer, "{\"ok\":true,\"dry_run\":%s",
 	    is_dry ? "true" : "false");
 	changes_list(supervisor->config, reload->next, &reload->unapplied,
-	    reload->answer);
+	    reload->has_new_password, reload->answer);
 	list_workers(reload, "workers", WORKER_RESTARTED);
 	list_workers(reload, "reconfigured", WORKER_RECONFIGURED);
 	list_missing(&supervisor->programs, reload->answer);
@@ -140,7 +150,7 @@ run(struct reload *reload, bool is_dry)
 		return;
 	}
 	supervisor->attempt.unapplied = reload->unapplied;
-	supervisor->attempt.password_mark = mark;
+	supervisor->attempt.password_mark = reload->password_mark;
 	attempt_begin(supervisor, reload->next, reload->plan, reload->changes,
 	    *reload->client, buffer_slice(reload->answer));
 	*reload->client = -1;
@@ -203,6 +213,27 @@ check_files(struct supervisor *supervisor, struct error *err)
 
 	buffer_deinit(&changes);
 	return status;
+}
+
+/* A running node may lose its file, but a mistyped path must not pass. */
+static enum status
+check_password_file(struct reload *reload, struct error *err)
+{
+	const struct supervisor *supervisor = reload->supervisor;
+	const struct config *next = reload->next;
+
+	reload->password_mark = named_files_password_mark(next);
+	/* A restarted worker may have read a password that is gone again. */
+	reload->has_new_password = reload->password_mark != 0 &&
+	    (reload->password_mark != supervisor->password_mark ||
+		password_state_read(runtime_directory_path(supervisor->runtime))
+		    .needs_reload);
+	if (config_is(next, CONFIG_PASSWORD_FILE, "none") ||
+	    config_is_same(supervisor->config, next, CONFIG_PASSWORD_FILE) ||
+	    named_files_check_regular(
+		config_text(next, CONFIG_PASSWORD_FILE), err) == STATUS_OK)
+		return STATUS_OK;
+	return error_wrap(err, "auth.password_file");
 }
 
 /* Finds what would otherwise show only after the old workers have stopped. */
@@ -337,7 +368,8 @@ reload(struct supervisor *supervisor, bool is_dry, bool server_waits,
 	config_init(reload.next);
 	if (read_configuration(&reload, &err) &&
 	    check_programs(supervisor, true, &err) == STATUS_OK &&
-	    check_files(supervisor, &err) == STATUS_OK) {
+	    check_files(supervisor, &err) == STATUS_OK &&
+	    check_password_file(&reload, &err) == STATUS_OK) {
 		plan_workers(&reload);
 		if (check_start_path(&reload, &err) == STATUS_OK) {
 			run(&reload, is_dry);

@@ -9,7 +9,10 @@
 
 #include "common/base/buffer.h"
 #include "common/base/check.h"
+#include "common/base/text.h"
 #include "common/codec/checksum.h"
+#include "common/codec/placeholder.h"
+#include "common/codec/utf16.h"
 #include "common/os/file.h"
 #include "common/os/memory_file.h"
 #include "common/os/read_right.h"
@@ -142,24 +145,26 @@ named_files_copy(const char *path)
 	return fd;
 }
 
+/* Returns false if the setting names no regular file that can be read. */
+static bool
+read_password_file(
+    const struct config *config, enum config_key key, struct buffer *out)
+{
+	struct error ignored;
+
+	return !config_is(config, key, "none") &&
+	    named_files_read(config_text(config, key), out, &ignored) ==
+	    STATUS_OK;
+}
+
 uint64_t
 named_files_password_mark(const struct config *config)
 {
 	struct buffer text = {0};
-	struct error ignored;
-	uint64_t mark = 0;
+	uint64_t mark = read_password_file(config, CONFIG_PASSWORD_FILE, &text)
+	    ? hash64(buffer_slice(&text))
+	    : 0;
 
-	if (config_is(config, CONFIG_PASSWORD_FILE, "none"))
-		return config_is(config, CONFIG_PASSWORD, "none")
-		    ? 0
-		    : hash64(slice_of_string(
-			  config_text(config, CONFIG_PASSWORD)));
-	read_right_use(true);
-	if (file_read_whole(file_system_real(),
-		config_text(config, CONFIG_PASSWORD_FILE), TOKEN_FILE_BYTES_MAX,
-		&text, &ignored) == STATUS_OK)
-		mark = hash64(buffer_slice(&text));
-	read_right_use(false);
 	buffer_forget(&text);
 	return mark;
 }
@@ -202,7 +207,7 @@ check_is_there(
 		close(fd);
 		return STATUS_OK;
 	}
-	/* The file is not read any more once a user exists. */
+	/* A node that has users starts without it, and reports that. */
 	if (key == CONFIG_PASSWORD_FILE && errnum == ENOENT)
 		return STATUS_OK;
 	config_name(config, key, name);
@@ -255,6 +260,28 @@ check_token(const struct config *config, struct error *err)
 				   : error_wrap(err, "metrics.token_file");
 }
 
+static enum status
+check_password(
+    const struct config *config, enum config_key key, struct error *err)
+{
+	struct buffer bytes = {0};
+	struct buffer text = {0};
+	enum status status = STATUS_OK;
+
+	if (read_password_file(config, key, &bytes)) {
+		utf16_append_any(buffer_slice(&bytes), &text);
+		status = text_skip_whitespace(buffer_slice(&text)).size == 0
+		    ? error_set(err, STATUS_INVALID,
+			  "%.200s contains no secret", config_text(config, key))
+		    : placeholder_check_password(buffer_slice(&text), err);
+	}
+	buffer_forget(&bytes);
+	buffer_forget(&text);
+	return status == STATUS_OK
+	    ? status
+	    : error_wrap(err, "%s", schema_key(key)->path);
+}
+
 enum status
 named_files_check(const struct config *config, struct error *err)
 {
@@ -267,7 +294,10 @@ named_files_check(const struct config *config, struct error *err)
 		if (check_is_there(config, keys[i], err) != STATUS_OK)
 			return err->code;
 	if (check_tls(config, port, TLS_SERVER, err) != STATUS_OK ||
-	    check_tls(config, nodes, TLS_NODES, err) != STATUS_OK)
+	    check_tls(config, nodes, TLS_NODES, err) != STATUS_OK ||
+	    check_password(config, CONFIG_PASSWORD_FILE, err) != STATUS_OK ||
+	    check_password(config, CONFIG_SHARDS_PASSWORD_FILE, err) !=
+		STATUS_OK)
 		return err->code;
 	return check_token(config, err);
 }

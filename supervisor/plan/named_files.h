@@ -50,7 +50,7 @@ enum status named_files_read(
 /* A copy in memory, for the caller to close; unreadable if the file is. */
 int named_files_copy(const char *path);
 
-/* Returns a hash of the first user's configured password; 0 without one. */
+/* Returns a hash of the content of auth.password_file; 0 if there is none. */
 uint64_t named_files_password_mark(const struct config *config);
 
 /* Returns the time of the file's last change; 0 if it is missing. */

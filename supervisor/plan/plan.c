@@ -500,14 +500,13 @@ add_scripts(struct draft *draft)
 	}
 }
 
-/* All know that he is being made, and one makes him. */
+/* All frontends get the user's name, and one gets the password to apply. */
 static void
 add_first_user(struct draft *draft, unsigned index)
 {
 	bool has_file = !is(draft, CONFIG_PASSWORD_FILE, "none");
 
-	if (!is(draft, CONFIG_ACCESS, "users") ||
-	    (!has_file && is(draft, CONFIG_PASSWORD, "none")))
+	if (!config_has_password(draft->config))
 		return;
 	add_text(draft, "first_user", CONFIG_FIRST_USER);
 	if (index > 0 || draft->role != WORKER_TCP)

@@ -41,7 +41,7 @@ check_is_ours_or_empty(void *context, const char *name, struct error *err)
 	static const char *const ours[] = {STORE_LOCK_NAME, "runtime",
 	    "runtime.new", "store.new", STORE_UNUSED_NAME, STORE_INSTANCE_NAME,
 	    STORE_CREATED_0_6_NAME, STORE_CREATED_0_7_NAME,
-	    STORE_CREATED_0_8_NAME, "lost+found"};
+	    STORE_CREATED_0_8_NAME, STORE_PASSWORD_NAME, "lost+found"};
 	const char *path = context;
 	char index[PATH_BYTES_MAX];
 
@@ -189,6 +189,8 @@ identity_create(struct data_directory *directory, struct error *err)
 		return err->code;
 	/* A new store is a new instance. */
 	path_join(path, directory->path, STORE_INSTANCE_NAME);
+	(void)unlink(path);
+	path_join(path, directory->path, STORE_PASSWORD_NAME);
 	(void)unlink(path);
 	/* Before the identity, which without it tells of a store. */
 	if (store_mark_set(file_system_real(), directory->path,
@@ -383,6 +385,13 @@ data_directory_note_runtime(struct data_directory *directory,
 	    slice_equal(buffer_slice(&noted), slice_of_string(line));
 	buffer_deinit(&noted);
 	return is_noted ? STATUS_OK : replace_note(path, line, err);
+}
+
+bool
+data_directory_is_restored(const struct data_directory *directory)
+{
+	return !store_has(directory->path, "runtime") &&
+	    !store_has(directory->path, STORE_UNUSED_NAME);
 }
 
 void

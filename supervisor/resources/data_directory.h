@@ -65,4 +65,10 @@ enum status data_directory_note_runtime(struct data_directory *directory,
 /* Unlocks and frees. NULL is allowed. */
 void data_directory_close(struct data_directory *directory);
 
+/*
+ * Returns true for a restored backup or a checkpoint on which no server has
+ * run. Call before data_directory_note_runtime().
+ */
+bool data_directory_is_restored(const struct data_directory *directory);
+
 #endif

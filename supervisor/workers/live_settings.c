@@ -36,7 +36,7 @@ static const char *const of_frontends[] = {"connections_max",
     "sentinel_anonymous", "sentinel_closes_at", "sentinel_replicas",
     "sentinel_addr", "master_addr", "default_host", "tcp_addr", "cluster_addr",
     "http_addr", "status_addr",
-    /* These only create the first user, at a worker's start. */
+    /* frontend/core/password/configured_password.c applies these. */
     "first_password", "first_password_file_ns", NULL};
 
 /* The exporter reads these for each request. */

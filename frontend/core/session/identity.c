@@ -9,6 +9,8 @@
 #include "common/base/text.h"
 #include "common/codec/checksum.h"
 #include "common/handover/state_coder.h"
+#include "common/ipc/launcher.h"
+#include "common/ipc/password_state.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
@@ -22,6 +24,9 @@
 
 /* Matches no state of the store, and so forces a lookup. */
 #define SEQUENCE_UNKNOWN UINT64_MAX
+
+/* For requests that wait while another worker stores the password. */
+#define RETRY_MS 20
 
 /* A user's entry at one sequence number, shared by that user's sessions. */
 struct known_user {
@@ -42,6 +47,8 @@ struct identities {
 	 */
 	struct known_user *recent[IDENTITY_KNOWN_MAX];
 	bool awaits_first; /* the first user, named in the settings */
+	bool has_configured_password;
+	struct loop_timer *retry_timer;
 	struct user *everything;
 	struct log_limiter unreadable;
 };
@@ -55,6 +62,12 @@ identities_hash_limits(const struct settings *settings)
 	    .is_small = strcmp(settings_string(settings, "password_cost"),
 			    "small") == 0,
 	    .bytes_max = settings_u64(settings, "password_bytes_max")});
+}
+
+bool
+identities_have_configured_password(const struct settings *settings)
+{
+	return settings_has(settings, "first_user") || launcher_has_password();
 }
 
 struct identities *
@@ -71,8 +84,18 @@ identities_create(struct front *front)
 	    &identities->limits);
 	identities->everything = user_create_default();
 	identities->awaits_first = settings_has(front->settings, "first_user");
+	identities->has_configured_password =
+	    identities_have_configured_password(front->settings);
+	identities->retry_timer =
+	    loop_timer_create(front->loop, session_on_room, front);
 	identities->unreadable.interval_ms = 10000;
 	return identities;
+}
+
+struct passwords *
+identities_passwords(struct identities *identities)
+{
+	return identities->passwords;
 }
 
 void
@@ -102,6 +125,7 @@ identities_close(struct identities *identities)
 	if (identities == NULL)
 		return;
 	passwords_close(identities->passwords);
+	loop_timer_close(identities->retry_timer);
 	for (size_t i = 0; i < IDENTITY_KNOWN_MAX; i++)
 		known_release(identities->recent[i]);
 	key_reader_deinit(&identities->reader);
@@ -182,6 +206,14 @@ identities_has_users(struct identities *identities)
 	    has_one;
 }
 
+static void
+retry_soon(struct identities *identities)
+{
+	identities->front->needs_room = true;
+	if (!loop_timer_is_running(identities->retry_timer))
+		loop_timer_start(identities->retry_timer, RETRY_MS);
+}
+
 bool
 identities_has_user(struct identities *identities, struct slice name)
 {
@@ -215,8 +247,24 @@ identities_await_first(struct identities *identities)
 	    identities_find_any(identities, &has_users, &ignored) != STATUS_OK)
 		return false;
 	identities->awaits_first = !has_users;
-	identities->front->needs_room |= !has_users;
+	if (!has_users)
+		retry_soon(identities);
 	return !has_users;
+}
+
+/* Returns true while the configured password of this user may be changing. */
+static bool
+holds_logins(const struct front *front, struct slice name)
+{
+	const struct settings *settings = front->settings;
+
+	/* The exporter also runs on a node without a TCP worker. */
+	return !front->role->has_no_store &&
+	    settings_has(settings, "first_user") &&
+	    slice_equal(name,
+		slice_of_string(settings_string(settings, "first_user"))) &&
+	    password_state_read(settings_string(settings, "runtime_dir"))
+		.holds_logins;
 }
 
 /*
@@ -292,6 +340,18 @@ has_ended(struct slice secret)
 	return secret_has_ended(secret, clock_wall_ms(&clock_system) / 1000);
 }
 
+/* A `nopass` from before the configured password holds only for this host. */
+static bool
+needs_no_secret(const struct identity *identity, const struct user *user)
+{
+	const struct stream *stream = identity->session->stream;
+
+	return user->needs_no_password &&
+	    (user->admits_other_hosts ||
+		!identity->front->identities->has_configured_password ||
+		stream == NULL || !stream_is_public(stream));
+}
+
 /*
  * Returns true if the user still has the login's secret, and it is unexpired.
  */
@@ -301,7 +361,8 @@ secret_holds(const struct identity *identity, const struct user *user)
 	struct slice secret;
 
 	if (identity->secret == NULL)
-		return identity->is_certified || user->needs_no_password;
+		return identity->is_certified ||
+		    needs_no_secret(identity, user);
 	secret = slice_of_string(identity->secret);
 	return user_find_secret(user, secret) != SIZE_MAX && !has_ended(secret);
 }
@@ -427,7 +488,8 @@ identity_has_default_password(const struct identity *identity)
 				 : identity->front->needs_names);
 
 	known_release(known);
-	return has_one;
+	return has_one ||
+	    holds_logins(identity->front, slice_of_string("default"));
 }
 
 void
@@ -656,7 +718,7 @@ judge(struct identity *identity, struct known_user *known, struct slice secret,
 	/* Hash for unknown users too, so that timing does not reveal them. */
 	bool needs_slow_hash = user == NULL;
 
-	if (user != NULL && user->is_on && user->needs_no_password) {
+	if (user != NULL && user->is_on && needs_no_secret(identity, user)) {
 		let_in(identity, known, SIZE_MAX);
 		return IDENTITY_GRANTED;
 	}
@@ -680,22 +742,30 @@ judge(struct identity *identity, struct known_user *known, struct slice secret,
 	return IDENTITY_GRANTED;
 }
 
-enum identity_verdict
-identity_log_in(struct identity *identity, struct slice name,
-    struct slice secret, struct error *err)
+static enum identity_verdict
+try_login(struct identity *identity, struct slice name, struct slice secret,
+    struct error *err)
 {
 	struct identities *identities = identity->front->identities;
 	struct known_user *known;
 	enum identity_verdict verdict;
+	bool is_held;
 
 	if (identities_await_first(identities))
 		return IDENTITY_WAITS;
+	is_held = holds_logins(identity->front, name);
+	/* The change may have been stored since this turn of the loop began. */
+	if (identities->has_configured_password)
+		identity->front->is_fresh = false;
 	known = find_user(identities, NULL, name, err);
 	if (known == NULL)
 		return IDENTITY_FAILED;
-	/* If login is not required, any client may be the default user. */
-	if (known->sequence == 0 && !identity->front->needs_names &&
+	if (is_held) {
+		retry_soon(identities);
+		verdict = IDENTITY_WAITS;
+	} else if (known->sequence == 0 && !identity->front->needs_names &&
 	    slice_equal(name, slice_of_string("default"))) {
+		/* If login is not required, any client may be that user. */
 		identity_log_out(identity);
 		verdict = IDENTITY_GRANTED;
 	} else {
@@ -706,24 +776,12 @@ identity_log_in(struct identity *identity, struct slice name,
 }
 
 enum identity_verdict
-identities_verify(struct identities *identities, struct password_request *asker,
-    struct slice name, struct slice password, struct error *err)
+identity_log_in(struct identity *identity, struct slice name,
+    struct slice secret, struct error *err)
 {
-	struct password_question question = {
-	    .name = name, .is_login = true, .asked = password};
-	struct known_user *known = find_user(identities, NULL, name, err);
-	enum identity_verdict verdict = IDENTITY_DENIED;
-	struct buffer found = {0};
+	enum identity_verdict verdict = try_login(identity, name, secret, err);
 
-	if (known == NULL)
-		return IDENTITY_FAILED;
-	if (known->user != NULL && known->user->secret_count > 0)
-		verdict =
-		    ask(identities, asker, known->user, &question, &found, err);
-	if (verdict == IDENTITY_GRANTED && buffer_size(&found) == 0)
-		verdict = IDENTITY_DENIED;
-	known_release(known);
-	buffer_deinit(&found);
+	identity->is_logging_in = verdict == IDENTITY_WAITS;
 	return verdict;
 }
 

@@ -10,7 +10,8 @@
  * needs no password or the client's certificate names a user. In the other
  * modes, a client without a login or a user's certificate has all rights. So
  * does the operator: a client on the worker's UNIX socket, which only the
- * node's own account can open.
+ * node's own account can open. With a configured password, `nopass` admits
+ * another host only if the user has `admits_other_hosts`.
  *
  * Failure    Access is refused if the user cannot be looked up, or if the node
  *            has had no contact with its cluster for IDENTITY_LAG_MS_MAX.
@@ -53,6 +54,7 @@ struct identity {
 	bool is_certified; /* `user` comes from the client's certificate */
 	bool has_certificate; /* which was trusted when the client connected */
 	bool has_user_certificate; /* its name was a user's at that time */
+	bool is_logging_in; /* its login waits, or is about to be repeated */
 	bool is_expelled; /* the login has been revoked */
 	/*
 	 * For the current request, this node has applied all acknowledged
@@ -70,9 +72,9 @@ void identities_close(struct identities *identities);
 bool identities_has_users(struct identities *identities);
 
 /*
- * Returns true while the first user (first_user.h) is still to be created. A
- * request that concerns users must then wait, and its session is woken later.
- * Returns false if the lookup fails, and always once it has seen a user.
+ * Returns true while the first user (configured_password.h) is still to be
+ * created. A request that concerns users must then wait, and its session is
+ * woken later. Returns false if the lookup fails, and once it has seen a user.
  */
 bool identities_await_first(struct identities *identities);
 
@@ -138,14 +140,14 @@ struct secret_limits identities_hash_limits(const struct settings *settings);
 /* Applies the limits of hashes in the worker's current settings. */
 void identities_reconfigure(struct identities *identities);
 
+/* Returns the worker's threads for hashes. */
+struct passwords *identities_passwords(struct identities *identities);
+
 /*
- * Checks whether a user has this password, without a client. The asker's
- * on_known ends a wait. After IDENTITY_FAILED, a retry is useless if `err` is
- * INVALID.
+ * Returns true if the node has a configured password, also one that the image
+ * kvstore:redis has stored.
  */
-enum identity_verdict
-identities_verify(struct identities *identities, struct password_request *asker,
-    struct slice name, struct slice password, struct error *err);
+bool identities_have_configured_password(const struct settings *settings);
 
 /* Logs in by a token alone, which begins with the user's name and a dot. */
 enum identity_verdict identity_log_in_token(

@@ -752,6 +752,7 @@ session_end_strangers(struct front *front)
 	TAILQ_FOREACH(session, &front->sessions, link)
 		if (session->identity.user == NULL &&
 		    !session->identity.may_be_anonymous &&
+		    !session->identity.is_logging_in &&
 		    session_is_idle(session) &&
 		    now_ms - session->accepted_ms > STRANGER_MS &&
 		    is_unauthenticated(session))

@@ -42,7 +42,7 @@ struct cold_reads;
 struct connection_share;
 struct evictor;
 struct expiries;
-struct first_user;
+struct configured_password;
 struct front;
 struct front_shard;
 struct identities;
@@ -208,7 +208,7 @@ struct front {
 	struct snapshots *snapshots; /* of large replies */
 	struct queued_reads *queued_reads;
 	struct identities *identities;
-	struct first_user *first_user; /* NULL: he is not ours to make */
+	struct configured_password *configured_password; /* or NULL */
 	struct expiries *expiries; /* NULL: likewise */
 	struct collector *collector; /* NULL: in another worker */
 	struct evictor

@@ -29,7 +29,7 @@
 #include "frontend/kvctl/db/unfinished_import.h"
 #include "frontend/kvctl/node/backup_claim.h"
 #include "frontend/kvctl/node/facts_source.h"
-#include "frontend/kvctl/node/refused_files.h"
+#include "frontend/kvctl/node/password_report.h"
 #include "frontend/kvctl/s3/s3_client.h"
 #include "frontend/kvctl/shard/local_shard.h"
 #include "frontend/status/node_facts.h"
@@ -310,7 +310,7 @@ look_at_facts(struct doctor *doctor, json_t *facts)
 	json_object_foreach(json_object_get(facts, "requests"), class, finding)
 	    add(doctor->faults, "%s: %s", class, json_string_value(finding));
 	json_array_extend(doctor->faults, json_object_get(answer, "warnings"));
-	refused_files_add_notes(answer, doctor->notes);
+	password_report_add_notes(answer, doctor->notes);
 	if (!field_is(answer, "quorum_warning", ""))
 		add(doctor->notes, "%s", field_text(answer, "quorum_warning"));
 	if (field_number(scrub, "damaged_tables") > 0)

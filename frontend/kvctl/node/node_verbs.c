@@ -19,6 +19,7 @@
 #include "frontend/kvctl/connect/remote_facts.h"
 #include "frontend/kvctl/node/facts_source.h"
 #include "frontend/kvctl/node/limit_verbs.h"
+#include "frontend/kvctl/node/password_report.h"
 #include "frontend/kvctl/node/refused_files.h"
 #include "frontend/kvctl/shard/local_shard.h"
 #include "frontend/status/node_facts.h"
@@ -105,6 +106,7 @@ add_warnings(json_t *status, const json_t *facts)
 	struct buffer line = {0};
 
 	refused_files_add_warnings(status, warnings);
+	password_report_add_warnings(status, warnings);
 	if (!field_is(facts, "index_problem", ""))
 		json_array_append(
 		    warnings, json_object_get(facts, "index_problem"));
@@ -125,7 +127,8 @@ static json_t *
 extend_status(const json_t *facts)
 {
 	static const char *const copied[] = {"store", "backup_targets",
-	    "writes", "state", "crash_loop", "requests"};
+	    "writes", "state", "crash_loop", "requests", "password",
+	    "open_users"};
 	const json_t *archive = json_object_get(facts, "archive");
 	json_t *status = json_object_get(facts, "server");
 
@@ -204,6 +207,9 @@ print_access(const json_t *answer)
 		for (size_t j = 0; j < sizeof(texts) / sizeof(texts[0]); j++)
 			if (strcmp(words[i], texts[j].word) == 0)
 				printf("%s", texts[j].text);
+	if (!field_is(answer, "open_users", ""))
+		printf("; other hosts need no secret as: %s",
+		    field_text(answer, "open_users"));
 	putchar('\n');
 }
 
@@ -434,15 +440,11 @@ kvctl_reload(const struct kvctl *kvctl)
 		    stdout, "", json_object_get(answer, "connections"), is_dry);
 	print_list(answer, "reconfigured",
 	    is_dry ? "would be reconfigured:" : "reconfigured:");
-	print_list(answer, "ignored",
-	    "not applied, because it only creates the first user (use 'kvctl "
-	    "user set USER resetpass --password-file FILE'):");
 	print_list(answer, "irreversible", "cannot be undone:");
 	print_list(answer, "missing",
 	    "not found, so the node could not be started again:");
 	if (json_array_size(json_object_get(answer, "changed")) == 0 &&
 	    json_array_size(json_object_get(answer, "wait")) == 0 &&
-	    json_array_size(json_object_get(answer, "ignored")) == 0 &&
 	    json_array_size(json_object_get(answer, "reconfigured")) == 0 &&
 	    json_array_size(json_object_get(answer, "workers")) == 0)
 		printf("nothing has changed\n");

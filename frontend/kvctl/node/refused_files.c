@@ -22,20 +22,3 @@ refused_files_add_warnings(const json_t *status, json_t *warnings)
 				    : ""));
 	}
 }
-
-void
-refused_files_add_notes(const json_t *status, json_t *notes)
-{
-	const json_t *file;
-	size_t i;
-
-	json_array_foreach(json_object_get(status, "refused_files"), i, file)
-	{
-		if (!field_is_true(file, "fault"))
-			json_array_append_new(notes,
-			    json_sprintf("%s: %s is missing, but is no longer "
-					 "needed",
-				field_text(file, "setting"),
-				field_text(file, "path")));
-	}
-}

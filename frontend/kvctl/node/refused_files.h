@@ -9,7 +9,4 @@
 /* Appends a string for each file that must be repaired. */
 void refused_files_add_warnings(const json_t *status, json_t *warnings);
 
-/* Appends a string for each missing file that the node no longer needs. */
-void refused_files_add_notes(const json_t *status, json_t *notes);
-
 #endif

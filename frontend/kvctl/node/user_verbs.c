@@ -238,6 +238,7 @@ refuse_existing(struct shard_change *spread, const struct shard_link *link,
 
 	if (link->number != 0 &&
 	    apply(change, stored, user, err) == STATUS_OK) {
+		user->admits_other_hosts = stored->admits_other_hosts;
 		user_encode(stored, &entry);
 		user_encode(user, &spread->value);
 		spread->is_redundant = slice_equal(
@@ -248,6 +249,21 @@ refuse_existing(struct shard_change *spread, const struct shard_link *link,
 	return error_set(err, STATUS_INVALID,
 	    "user %.*s already exists; change it with kvctl user set",
 	    (int)change->name.size, (const char *)change->name.data);
+}
+
+/* Only a `nopass` that is set after the node's password admits other hosts. */
+static enum status
+admit_other_hosts(
+    struct node_client *node, struct user *user, struct error *err)
+{
+	const struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
+	struct frame_reply reply;
+
+	if (node_client_call(node, &request, &reply, err) != STATUS_OK)
+		return err->code;
+	user->admits_other_hosts = user->needs_no_password &&
+	    frame_reply_info(&reply, "configured_password").size > 0;
+	return STATUS_OK;
 }
 
 /* Makes one attempt. Returns CONFLICT after a concurrent change. */
@@ -274,6 +290,9 @@ try_change(struct shard_change *spread, const struct shard_link *link,
 		spread->is_redundant =
 		    change->is_revocation && status != STATUS_OK;
 	}
+	if (status == STATUS_OK &&
+	    user_sets_nopass(buffer_slice(&change->rules)))
+		status = admit_other_hosts(link->node, user, err);
 	if (status == STATUS_OK) {
 		user_encode(user, &spread->value);
 		request.value = buffer_slice(&spread->value);

@@ -480,8 +480,8 @@ check_logins(struct assembly *assembly)
 			    problem == SHARD_TLS_FAILED
 				? "certificates that shards.tls_authority "
 				  "trusts"
-				: "the original's password, because the users "
-				  "are those of the backup");
+				: "the same password, which for shards.user is "
+				  "that of the backup");
 		}
 	return EXIT_DONE;
 }

@@ -5,6 +5,7 @@
 #include "common/command/key_space.h"
 #include "common/command/system_keys.h"
 #include "frontend/access/user.h"
+#include "frontend/access/user_compare.h"
 #include "frontend/kvctl/cli/output.h"
 #include "frontend/protocol/frame_format.h"
 #include "frontend/protocol/frame_reply.h"
@@ -253,8 +254,8 @@ shard_settings_may_have_same_user(const struct shard_settings *a,
 {
 	struct user *first = decode_user(a, name);
 	struct user *second = decode_user(b, name);
-	bool may_equal =
-	    first != NULL && second != NULL && user_may_equal(first, second);
+	bool may_equal = first != NULL && second != NULL &&
+	    user_compare_may_equal(first, second);
 
 	user_close(first);
 	user_close(second);

@@ -49,7 +49,7 @@ enum status shard_settings_copy(const struct shard_settings *source,
 bool shard_settings_have_user(
     const struct shard_settings *settings, const char *name);
 
-/* Returns true if both have the user, and user_may_equal() holds. */
+/* Returns true if both have the user, and user_compare_may_equal() holds. */
 bool shard_settings_may_have_same_user(const struct shard_settings *a,
     const struct shard_settings *b, const char *name);
 

@@ -310,6 +310,10 @@ change(struct resp_call *call, struct user *user)
 	} else if (user_change(user, buffer_slice(&rules),
 		       buffer_slice(&hashed), &wrong, &err) != STATUS_OK) {
 		answer = refuse_rule(call, wrong, err.text);
+	} else if (user_sets_nopass(buffer_slice(&rules)) &&
+	    identities_have_configured_password(
+		call->identity->front->settings)) {
+		user->admits_other_hosts = user->needs_no_password;
 	}
 	buffer_forget(&rules);
 	buffer_deinit(&hashed);

@@ -5,7 +5,7 @@
 {{- /* EKS would also mount its token where the node's frontends can read it. */}}
 {{- $annotations = merge $annotations (dict "eks.amazonaws.com/skip-containers" "kvstore") }}
 {{- end }}
-{{- /* A changed password restarts the nodes, which then report it. */}}
+{{- /* A changed password restarts the nodes, which then apply it. */}}
 {{- $checksum := concat (list .Release.Namespace .Values.auth.password (fromYaml $pod)) (list $annotations | compact) | toJson | sha256sum }}
 {{- $strategy := .Values.updateStrategy | default "RollingUpdate" }}
 {{- if and (eq $strategy "RollingUpdate") (not .Values.maintenance) }}

@@ -57,7 +57,7 @@ a_secret_that_is_given_again_stays_the_same(void)
 	struct error err;
 
 	secret_keep_token(slice_of_string(TOKEN), 0, token);
-	user_add_secret(user, slice_of_string(token));
+	user_add_secret(user, slice_of_string(token), SECRET_ADDED);
 	ASSERT_OK(change(user, "reset on >" TOKEN " ~*", wrong, &err), &err);
 	CU_ASSERT_EQUAL(user->secret_count, 1);
 	CU_ASSERT_TRUE(has_secret(user, token));
@@ -73,7 +73,7 @@ a_password_that_was_kept_cheaply_is_kept_anew(void)
 	char wrong[16];
 	struct error err;
 
-	user_add_secret(user, slice_of_string(GEHEIM));
+	user_add_secret(user, slice_of_string(GEHEIM), SECRET_ADDED);
 	ASSERT_OK(change(user, ">geheim", wrong, &err), &err);
 	CU_ASSERT_EQUAL(user->secret_count, 1);
 	CU_ASSERT_FALSE(has_secret(user, GEHEIM));
