@@ -53,8 +53,9 @@ def reload(node: Node) -> None:
 class Client(threading.Thread):
     """Changes keys of its own, and compares what it reads with its model."""
 
-    def __init__(self, number, nodes):
+    def __init__(self, number, nodes, user):
         super().__init__(daemon=True)
+        self.user = user
         self.nodes = nodes
         self.number = number
         self.random = random.Random(SEED + number)
@@ -70,7 +71,8 @@ class Client(threading.Thread):
         try:
             if self.connection is None:
                 node = self.random.choice(self.nodes)
-                self.connection = RespClient(node.address("tcp"), PATIENCE)
+                self.connection = RespClient(node.address("tcp"), PATIENCE,
+                                             user=self.user)
             return self.connection.call(*words)
         except (OSError, ValueError, KeyError, RespError):
             self.leave()
@@ -144,13 +146,15 @@ class Client(threading.Thread):
 
 class UpgradeCase(unittest.TestCase):
     old: str  # the release
+    user: tuple[str, str] | None = None  # as which the clients log in
+    writes_per_step = 300  # of each client, in go_on()
 
     def setUp(self):
         print("TEST_SEED=%d" % SEED, flush=True)
         self.clients = []
 
     def begin(self, nodes):
-        self.clients = [Client(i, nodes) for i in range(CLIENTS)]
+        self.clients = [Client(i, nodes, self.user) for i in range(CLIENTS)]
         for client in self.clients:
             client.start()
             self.addCleanup(setattr, client, "is_ending", True)
@@ -159,7 +163,7 @@ class UpgradeCase(unittest.TestCase):
         """Until each client has had many more answers."""
         counts = [client.acknowledged for client in self.clients]
         deadline = time.monotonic() + 3 * PATIENCE
-        while any(client.acknowledged < count + 300
+        while any(client.acknowledged < count + self.writes_per_step
                   for client, count in zip(self.clients, counts)):
             self.assertLess(time.monotonic(), deadline, "clients are stuck")
             self.assertEqual([client.error for client in self.clients],
@@ -175,7 +179,8 @@ class UpgradeCase(unittest.TestCase):
             sum(client.acknowledged for client in self.clients),
             sum(client.unknown for client in self.clients)), flush=True)
         for node in nodes:
-            connection = RespClient(node.address("tcp"), PATIENCE)
+            connection = RespClient(node.address("tcp"), PATIENCE,
+                                    user=self.user)
             for client in self.clients:
                 for key in client.model:
                     client.check(key, connection.call("GET", key))
