@@ -9,7 +9,7 @@
 #include "common/codec/placeholder.h"
 #include "config/environment.h"
 #include "config/validation.h"
-#include "frontend/access/secret_line.h"
+#include "common/codec/secret_line.h"
 #include "packaging/redis/account.h"
 
 #define FILE_BYTES_MAX 4096

@@ -130,6 +130,8 @@ describe_strangers(struct replicator *replicator, const uint8_t *cluster_id,
 		json_text_append(json, slice_of_string(stranger->name));
 		append_id(json, "id", stranger->id);
 		json_member_text(json, "address", stranger->address);
+		buffer_printf(json, ",\"admitted\":%s",
+		    stranger->is_admitted ? "true" : "false");
 		json_member_text(json, "data",
 		    stranger->data == 0 ? "none"
 			: own_data_founded(stranger->data, cluster_id)

@@ -1,11 +1,21 @@
 #include "replicator/service/link_access.h"
 
 #include "common/base/mem.h"
+#include "common/codec/secret_line.h"
 #include "common/ipc/password_state.h"
 #include "common/loop/loop.h"
+#include "common/os/random.h"
+#include "common/worker/password_setting.h"
+#include "common/worker/settings.h"
 #include "common/worker/worker.h"
+#include "replicator/membership/node_status.h"
 #include "replicator/node/replicator.h"
 #include "replicator/writes/writes.h"
+
+/* After so many periods, a verdict is of the store as it has caught up. */
+#define CURRENT_PERIODS 3
+
+#define UNGUESSABLE_BYTES 32
 
 struct link_access {
 	struct worker *worker;
@@ -13,7 +23,54 @@ struct link_access {
 	const struct writes *writes;
 	const struct node_status *status;
 	struct loop_timer *timer;
+	unsigned current_periods; /* for which the node has been caught up */
 };
+
+static enum password_validity
+find_validity(struct link_access *access, const struct settings *settings)
+{
+	struct password_state state =
+	    password_state_read(settings_string(settings, "runtime_dir"));
+
+	if (!node_status_is_current(access->status))
+		access->current_periods = 0;
+	else if (access->current_periods < CURRENT_PERIODS)
+		access->current_periods++;
+	/* The verdict is on a password that the file has since replaced. */
+	if (state.needs_reload)
+		return VALIDITY_ACCEPTED;
+	if (state.verdict == PASSWORD_REFUSED)
+		return VALIDITY_REVOKED;
+	return state.verdict == PASSWORD_ACCEPTED &&
+		access->current_periods == CURRENT_PERIODS
+	    ? VALIDITY_ACCEPTED
+	    : VALIDITY_UNKNOWN;
+}
+
+static void
+update_password(struct link_access *access)
+{
+	const struct settings *settings = worker_settings(access->worker);
+	enum password_validity validity = VALIDITY_ACCEPTED;
+	struct buffer password = {0};
+	struct error reported;
+
+	if (!password_setting_is_given(settings)) {
+		/* Addresses admit. */
+	} else if (password_setting_read(settings, &password, &reported) ==
+	    STATUS_OK) {
+		validity = find_validity(access, settings);
+	} else {
+		/* A missing file must not count as having no password. */
+		random_fill(buffer_reserve(&password, UNGUESSABLE_BYTES),
+		    UNGUESSABLE_BYTES);
+		buffer_commit(&password, UNGUESSABLE_BYTES);
+		validity = VALIDITY_REVOKED;
+	}
+	replicator_set_password(access->replicator,
+	    secret_line_trim(buffer_slice(&password)), validity);
+	buffer_forget(&password);
+}
 
 static void
 update(void *context)
@@ -22,6 +79,7 @@ update(void *context)
 
 	if ((writes_features(access->writes) & FEATURE_APPLY_V5) != 0)
 		replicator_require_key(access->replicator);
+	update_password(access);
 	loop_timer_start(access->timer, PASSWORD_STATE_PERIOD_MS);
 }
 

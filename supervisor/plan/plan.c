@@ -353,6 +353,15 @@ add_peers(struct draft *draft)
 }
 
 static void
+add_password(struct draft *draft)
+{
+	if (is(draft, CONFIG_PASSWORD_FILE, "none"))
+		add_text(draft, "first_password", CONFIG_PASSWORD);
+	else
+		add_file(draft, "first_password_file", CONFIG_PASSWORD_FILE);
+}
+
+static void
 add_replicator(struct draft *draft)
 {
 	bool is_alone = draft->facts->standing == PLAN_ALONE;
@@ -381,6 +390,8 @@ add_replicator(struct draft *draft)
 	add_file(draft, "tls_key", CONFIG_TLS_KEY);
 	add_file(draft, "tls_authority", CONFIG_TLS_AUTHORITY);
 	add_text(draft, "tls_required", CONFIG_TLS_REQUIRED);
+	if (config_has_password(draft->config))
+		add_password(draft);
 	if (is_served(draft, WORKER_TCP))
 		add_number(draft, "scripts", CONFIG_SCRIPT_WORKERS);
 	add_backlog(draft);
@@ -504,17 +515,11 @@ add_scripts(struct draft *draft)
 static void
 add_first_user(struct draft *draft, unsigned index)
 {
-	bool has_file = !is(draft, CONFIG_PASSWORD_FILE, "none");
-
 	if (!config_has_password(draft->config))
 		return;
 	add_text(draft, "first_user", CONFIG_FIRST_USER);
-	if (index > 0 || draft->role != WORKER_TCP)
-		return;
-	if (has_file)
-		add_file(draft, "first_password_file", CONFIG_PASSWORD_FILE);
-	else
-		add_text(draft, "first_password", CONFIG_PASSWORD);
+	if (index == 0 && draft->role == WORKER_TCP)
+		add_password(draft);
 }
 
 static void

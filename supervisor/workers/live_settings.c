@@ -35,8 +35,10 @@ static const char *const of_frontends[] = {"connections_max",
     "rdb_rules", "shards_user", "valkey_version", "sentinel_master",
     "sentinel_anonymous", "sentinel_closes_at", "sentinel_replicas",
     "sentinel_addr", "master_addr", "default_host", "tcp_addr", "cluster_addr",
-    "http_addr", "status_addr",
-    /* frontend/core/password/configured_password.c applies these. */
+    "http_addr", "status_addr", NULL};
+
+/* The readers of common/worker/password_setting.h apply these. */
+static const char *const of_password[] = {
     "first_password", "first_password_file_ns", NULL};
 
 /* The exporter reads these for each request. */
@@ -48,6 +50,7 @@ static bool
 is_live(struct slice key, enum worker_role role)
 {
 	return text_is_any(key, of_all_workers) ||
+	    text_is_any(key, of_password) ||
 	    (role != WORKER_STORAGED && text_is_any(key, of_memory)) ||
 	    (role == WORKER_EXPORTER && text_is_any(key, of_exporter)) ||
 	    (role == WORKER_INDEXER && text_is_any(key, of_indexer)) ||

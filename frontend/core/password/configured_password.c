@@ -15,7 +15,7 @@
 #include "frontend/access/configured_secret.h"
 #include "frontend/core/password/open_users.h"
 #include "frontend/core/password/password_hashes.h"
-#include "frontend/core/password/password_setting.h"
+#include "common/worker/password_setting.h"
 #include "frontend/core/password/user_scan.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/session.h"

@@ -3,7 +3,7 @@
 #include "common/codec/append.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
-#include "frontend/access/secret_line.h"
+#include "common/codec/secret_line.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/worker/front.h"
 

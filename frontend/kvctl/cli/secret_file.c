@@ -9,7 +9,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "frontend/access/secret_line.h"
+#include "common/codec/secret_line.h"
 
 #define BYTES_MAX 4096u
 

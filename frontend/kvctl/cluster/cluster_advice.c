@@ -273,6 +273,12 @@ advise_on_members_file(const json_t *status, struct buffer *out)
 			    "%s is waiting to join, but is not in the members "
 			    "file\n",
 			    field_text(node, "name"));
+		else if (json_is_false(json_object_get(node, "admitted")))
+			buffer_printf(out,
+			    "a node at %s calls itself %s, but does not answer "
+			    "at that name's address in the members file\n",
+			    field_text(node, "address"),
+			    field_text(node, "name"));
 	}
 }
 

@@ -9,7 +9,7 @@
 #include "common/base/mem.h"
 #include "common/os/sleep.h"
 #include "frontend/access/secret.h"
-#include "frontend/access/secret_line.h"
+#include "common/codec/secret_line.h"
 #include "frontend/client/failover.h"
 #include "frontend/client/moment.h"
 #include "frontend/kvctl/cli/arguments.h"

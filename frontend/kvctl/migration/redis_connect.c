@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/base/text.h"
-#include "frontend/access/secret_line.h"
+#include "common/codec/secret_line.h"
 #include "frontend/client/connection.h"
 #include "frontend/kvctl/migration/cluster_layout.h"
 #include "frontend/kvctl/migration/redis_address.h"

@@ -16,7 +16,7 @@
 #include "common/os/usable_memory.h"
 #include "config/value.h"
 #include "frontend/access/secret.h"
-#include "frontend/access/secret_line.h"
+#include "common/codec/secret_line.h"
 #include "frontend/access/user.h"
 #include "frontend/access/user_change.h"
 #include "frontend/access/user_options.h"

@@ -5,7 +5,7 @@
 #include "common/log/log.h"
 #include "common/worker/accepted_files.h"
 #include "frontend/access/secret.h"
-#include "frontend/access/secret_line.h"
+#include "common/codec/secret_line.h"
 #include "frontend/http/http_credentials.h"
 
 #define BYTES_MAX 4096u

@@ -5,7 +5,7 @@
 #include "common/tls/tls_worker.h"
 #include "common/worker/accepted_files.h"
 #include "common/worker/settings.h"
-#include "frontend/access/secret_line.h"
+#include "common/codec/secret_line.h"
 
 #define PASSWORD_FILE_BYTES_MAX 4096u
 #define CHECK_MS 1000

@@ -9,7 +9,7 @@
 #include "common/os/path.h"
 #include "common/tls/tls.h"
 #include "common/worker/settings.h"
-#include "frontend/access/secret_line.h"
+#include "common/codec/secret_line.h"
 #include "frontend/client/client.h"
 #include "frontend/client/connection.h"
 #include "frontend/client/moment.h"

@@ -26,3 +26,18 @@ EVP_PBE_scrypt(const char *password, size_t password_size,
 	return real(password, password_size, salt, salt_size, n, r, p,
 	    bytes_max, key, key_size);
 }
+
+/* The hash by which nodes prove their password to each other. */
+int
+PKCS5_PBKDF2_HMAC(const char *password, int password_size,
+    const unsigned char *salt, int salt_size, int iterations,
+    const EVP_MD *digest, int key_size, unsigned char *key)
+{
+	__typeof__(PKCS5_PBKDF2_HMAC) *real =
+	    (__typeof__(PKCS5_PBKDF2_HMAC) *)dlsym(
+		RTLD_NEXT, "PKCS5_PBKDF2_HMAC");
+
+	return real(password, password_size, salt, salt_size,
+	    iterations > OLD_COST ? CHEAP_COST : iterations, digest, key_size,
+	    key);
+}

@@ -4,8 +4,8 @@
  *
  * Threads  All on the loop's thread.
  */
-#ifndef FRONTEND_CORE_PASSWORD_PASSWORD_SETTING_H
-#define FRONTEND_CORE_PASSWORD_PASSWORD_SETTING_H
+#ifndef COMMON_WORKER_PASSWORD_SETTING_H
+#define COMMON_WORKER_PASSWORD_SETTING_H
 
 #include <stdbool.h>
 

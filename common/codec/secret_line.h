@@ -2,8 +2,8 @@
  * secret_line - the password or token that a file has: its one line, however an
  * editor saved it.
  */
-#ifndef FRONTEND_ACCESS_SECRET_LINE_H
-#define FRONTEND_ACCESS_SECRET_LINE_H
+#ifndef COMMON_CODEC_SECRET_LINE_H
+#define COMMON_CODEC_SECRET_LINE_H
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"

@@ -1,11 +1,11 @@
-#include "frontend/core/password/password_setting.h"
+#include "common/worker/password_setting.h"
 
 #include <unistd.h>
 
 #include "common/codec/placeholder.h"
 #include "common/worker/accepted_files.h"
 #include "common/worker/settings.h"
-#include "frontend/access/secret_line.h"
+#include "common/codec/secret_line.h"
 
 #define TEXT_KEY "first_password"
 #define FILE_KEY "first_password_file"

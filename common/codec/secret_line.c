@@ -1,4 +1,4 @@
-#include "frontend/access/secret_line.h"
+#include "common/codec/secret_line.h"
 
 #include <string.h>
 
