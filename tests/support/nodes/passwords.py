@@ -2,7 +2,6 @@
 
 import json
 import os
-from contextlib import closing
 
 from support.clients.resp_client import RespClient, RespError
 from support.nodes.kvctl import kvctl, kvctl_text
@@ -43,8 +42,9 @@ def accepted(target: Node | tuple, *passwords: str,
 
     def works(password: str) -> bool:
         try:
-            with closing(RespClient(address, PATIENCE, user=(user, password))):
-                return True
+            # Hashes run at a low priority, and are slow on a busy machine.
+            RespClient(address, 10 * PATIENCE, user=(user, password)).close()
+            return True
         except RespError as error:
             assert str(error).startswith("WRONGPASS"), error
             return False
