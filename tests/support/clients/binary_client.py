@@ -162,11 +162,14 @@ def take_result(fields):
 
 class BinaryClient:
     """One connection. What it sends waits for flush() or a receive(). `user`
-    is (name, secret)."""
+    is (name, secret), and `tls` an SSLContext."""
 
-    def __init__(self, address, timeout=60, database=0, user=None):
+    def __init__(self, address, timeout=60, database=0, user=None, tls=None):
         self.database = database
         self.socket = connect(address, timeout)
+        if tls is not None:
+            self.socket = tls.wrap_socket(self.socket,
+                                          server_hostname=address[0])
         self.input = self.socket.makefile("rb", 1 << 18)
         self.output = []
         self.waiting = collections.deque()
