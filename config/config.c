@@ -230,11 +230,17 @@ config_imply_users(struct config *config)
 }
 
 bool
+config_sets_password(const struct config *config)
+{
+	return !config_is(config, CONFIG_PASSWORD, "none") ||
+	    !config_is(config, CONFIG_PASSWORD_FILE, "none");
+}
+
+bool
 config_has_password(const struct config *config)
 {
 	return config_is(config, CONFIG_ACCESS, "users") &&
-	    (!config_is(config, CONFIG_PASSWORD, "none") ||
-		!config_is(config, CONFIG_PASSWORD_FILE, "none"));
+	    config_sets_password(config);
 }
 
 void

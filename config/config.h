@@ -63,6 +63,9 @@ void config_copy(
  */
 void config_imply_users(struct config *config);
 
+/* Returns true if a password is configured. New members must then have it. */
+bool config_sets_password(const struct config *config);
+
 /* Returns true if a password is configured, and clients must log in. */
 bool config_has_password(const struct config *config);
 

@@ -36,8 +36,8 @@ find_validity(struct link_access *access, const struct settings *settings)
 		access->current_periods = 0;
 	else if (access->current_periods < CURRENT_PERIODS)
 		access->current_periods++;
-	/* The verdict is on a password that the file has since replaced. */
-	if (state.needs_reload)
+	/* No user has the password, or the file has one that is still new. */
+	if (!settings_has(settings, "first_user") || state.needs_reload)
 		return VALIDITY_ACCEPTED;
 	if (state.verdict == PASSWORD_REFUSED)
 		return VALIDITY_REVOKED;

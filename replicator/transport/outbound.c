@@ -88,6 +88,7 @@ struct outbound {
 	uint64_t retry_ms;
 	const char *redial_reason; /* why the timer ends the connection */
 	char failure[ERROR_TEXT_BYTES_MAX]; /* why it was lost last */
+	struct error tls_refusal; /* of the kind of link before this one */
 	bool has_tls_failed; /* and whether that was a failure of TLS */
 	unsigned silent_ticks; /* since it last gave a sign of life */
 	uint64_t noted_bytes; /* what had come at the last tick */
@@ -226,20 +227,27 @@ on_closed(
 {
 	struct outbound *outbound = context;
 	enum link_kind next = find_link(outbound, outbound->link + 1);
+	bool is_tls = connection_failed_in_tls(connection);
+	bool is_refused = outbound->answering_incarnation == 0;
 
 	CHECK(outbound->connection == connection);
 	if (reason->code != STATUS_IO)
 		outbound->transport->counts.malformed++;
 	outbound_let_go(outbound);
 	/* A peer that has not answered may accept another kind of link. */
-	if (outbound->answering_incarnation == 0 && next < LINK_KIND_COUNT) {
+	if (is_refused && next < LINK_KIND_COUNT) {
+		outbound->tls_refusal = is_tls ? *reason : (struct error){0};
 		outbound->link = next;
 		outbound_move(outbound, OUTBOUND_WAITING);
 		loop_timer_start(outbound->retry, 0);
 		return;
 	}
-	outbound_lost(
-	    outbound, reason->text, connection_failed_in_tls(connection));
+	/* A peer that requires certificates says so only in TLS. */
+	if (is_refused && outbound->link == LINK_PLAINTEXT &&
+	    outbound->tls_refusal.code != STATUS_OK)
+		outbound_lost(outbound, outbound->tls_refusal.text, true);
+	else
+		outbound_lost(outbound, reason->text, is_tls);
 }
 
 static bool

@@ -390,8 +390,10 @@ add_replicator(struct draft *draft)
 	add_file(draft, "tls_key", CONFIG_TLS_KEY);
 	add_file(draft, "tls_authority", CONFIG_TLS_AUTHORITY);
 	add_text(draft, "tls_required", CONFIG_TLS_REQUIRED);
-	if (config_has_password(draft->config))
+	if (config_sets_password(draft->config))
 		add_password(draft);
+	if (config_has_password(draft->config))
+		add_text(draft, "first_user", CONFIG_FIRST_USER);
 	if (is_served(draft, WORKER_TCP))
 		add_number(draft, "scripts", CONFIG_SCRIPT_WORKERS);
 	add_backlog(draft);

@@ -253,9 +253,10 @@ await_stranger(const struct kvctl *kvctl, const char *name, json_t **status,
 	}
 	*status = NULL;
 	return error_set(err, STATUS_NOT_FOUND,
-	    "no node named \"%.64s\" is waiting to join; start it with "
-	    "-node-id %.64s, an empty data directory, -replication-addr, "
-	    "-peers that lists existing members, and their password",
+	    "no node named \"%.64s\" is waiting to join; start this "
+	    "release with -node-id %.64s, an empty -data-dir, "
+	    "-replication-addr, "
+	    "-peers that lists members, and their password",
 	    name, name);
 }
 
