@@ -57,7 +57,7 @@ MODULES := common/base common/revision common/executor common/log \
     frontend/redis/search/http frontend/workers/script/lua frontend/workers/script \
     frontend/workers/saver frontend/workers/sharder \
     frontend/search frontend/workers/indexer \
-    replicator/protocol replicator/keys replicator/log replicator/bootstrap \
+    replicator/protocol replicator/addresses replicator/keys replicator/log replicator/bootstrap \
     frontend/kvctl/migration frontend/kvctl packaging/redis replicator/transport \
     replicator/core replicator/node replicator/audit replicator/writes \
     replicator/apply replicator/reads replicator/pubsub replicator/snapshots replicator/repair \

@@ -37,10 +37,11 @@ reread_file(struct reconciler *reconciler)
 	struct peers peers;
 	struct error err;
 
-	if (members_file_read(options->path, options->name, &peers,
-		options->listed, &err) == STATUS_OK)
-		replicator_relist(options->replicator, &peers);
-	else if (may_warn(reconciler, &reconciler->file_limiter))
+	if ((members_file_read(options->path, options->name, &peers,
+		 options->listed, &err) != STATUS_OK ||
+		replicator_relist(options->replicator, &peers, &err) !=
+		    STATUS_OK) &&
+	    may_warn(reconciler, &reconciler->file_limiter))
 		log_event(LOG_WARN, "members_file_invalid",
 		    "error=\"%s\" text=\"the last valid list stays in force\"",
 		    err.text);

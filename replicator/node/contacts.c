@@ -117,16 +117,13 @@ add(struct replicator *replicator, const char *name, const char *address,
 	return STATUS_OK;
 }
 
-enum status
-contacts_list(
-    struct replicator *replicator, const struct peer *peer, struct error *err)
+static enum status
+list(struct replicator *replicator, const struct roster_member *peer,
+    struct error *err)
 {
 	struct contact *contact = find_name(replicator, peer->name);
-	char address[sizeof(contact->listed)];
+	const char *address = peer->address;
 
-	snprintf(address, sizeof(address),
-	    strchr(peer->address.host, ':') != NULL ? "[%s]:%u" : "%s:%u",
-	    peer->address.host, peer->address.port);
 	if (contact != NULL && strcmp(contact->listed, address) == 0)
 		return STATUS_OK;
 	if (contact == NULL ? add(replicator, peer->name, address, &contact,
@@ -135,7 +132,7 @@ contacts_list(
 				  number_of(replicator, contact), address,
 				  err) != STATUS_OK)
 		return err->code;
-	memcpy(contact->listed, address, sizeof(address));
+	memcpy(contact->listed, address, sizeof(contact->listed));
 	/* The operator has replaced these. */
 	contact->heard[0] = contact->reached[0] = '\0';
 	contact->is_at_heard = false;
@@ -175,28 +172,36 @@ unlist(struct contact *contact)
 	contact->listed[0] = '\0';
 }
 
-void
-replicator_relist(struct replicator *replicator, const struct peers *peers)
+enum status
+contacts_list(
+    struct replicator *replicator, const struct peers *peers, struct error *err)
 {
-	struct name_set names;
-	struct error err;
+	struct roster *listed = &replicator->listed;
 
-	peers_names(peers, replicator->name, &names);
+	address_list_of_peers(peers, listed);
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
 		struct contact *contact = &replicator->contacts[i];
 
 		if (contact->listed[0] != '\0' &&
-		    !name_set_has(&names, contact->name))
+		    address_list_find(listed, contact->name)[0] == '\0')
 			unlist(contact);
 	}
-	for (size_t i = 0; i < peers->count; i++)
-		if (contacts_list(replicator, &peers->peers[i], &err) !=
-		    STATUS_OK)
-			log_event(LOG_WARN, "peer_address",
-			    "peer=%s error=\"%s\"", peers->peers[i].name,
-			    err.text);
+	for (size_t i = 0; i < listed->count; i++)
+		if (list(replicator, &listed->members[i], err) != STATUS_OK)
+			return error_wrap(
+			    err, "peer %s", listed->members[i].name);
+	return STATUS_OK;
+}
+
+enum status
+replicator_relist(
+    struct replicator *replicator, const struct peers *peers, struct error *err)
+{
+	enum status status = contacts_list(replicator, peers, err);
+
 	if (replicator->core != NULL)
 		contacts_update(replicator);
+	return status;
 }
 
 /* If it goes again and still asks, that is to be heard anew. */

@@ -3,6 +3,6 @@ $(call library,replicator/node,admission.c agreed_clock.c contacts.c\
     hint_writer.c host.c known_addresses.c leadership.c members.c memory.c network.c read_barrier.c releases.c\
     replicator.c submissions.c transfer_target.c truncation.c vote_guard.c,\
     common/base common/log common/codec common/os common/store common/loop common/ipc replicator/protocol replicator/transport\
-    config replicator/keys replicator/log replicator/bootstrap replicator/core,)
+    config replicator/addresses replicator/keys replicator/log replicator/bootstrap replicator/core,)
 $(call unit_tests,replicator/node,test_agreed_clock test_read_barrier test_submissions\
     test_transfer_target test_truncation test_vote_guard)

@@ -1,6 +1,5 @@
 /* network - who this server is, and the peers that it speaks with. */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "common/base/check.h"
@@ -540,19 +539,6 @@ listen(struct replicator *replicator, struct error *err)
 	    replicator->loop, &options, &replicator->transport, err);
 }
 
-static enum status
-dial(struct replicator *replicator, struct error *err)
-{
-	const struct peers *peers = replicator->options.peers;
-
-	/* As the first peers, they get the numbers that bootstrap has. */
-	for (size_t i = 0; i < peers->count; i++)
-		if (contacts_list(replicator, &peers->peers[i], err) !=
-		    STATUS_OK)
-			return error_wrap(err, "peer %s", peers->peers[i].name);
-	return STATUS_OK;
-}
-
 enum status
 network_start(struct replicator *replicator, struct error *err)
 {
@@ -564,7 +550,9 @@ network_start(struct replicator *replicator, struct error *err)
 		return err->code;
 	introduce(replicator);
 	admission_start(replicator);
-	if (dial(replicator, err) != STATUS_OK)
+	/* As the first peers, they get the numbers that bootstrap has. */
+	if (contacts_list(replicator, replicator->options.peers, err) !=
+	    STATUS_OK)
 		return err->code;
 	if (is_formed(replicator)) {
 		contacts_recall(replicator);

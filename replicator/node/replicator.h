@@ -266,8 +266,8 @@ void replicator_set_password(struct replicator *replicator,
 void replicator_require_key(struct replicator *replicator);
 
 /* Follows a changed members file: only the addresses that it lists admit. */
-void
-replicator_relist(struct replicator *replicator, const struct peers *peers);
+enum status replicator_relist(struct replicator *replicator,
+    const struct peers *peers, struct error *err) MUST_CHECK;
 
 #define REPLICATOR_PROPOSE_MAX 16
 

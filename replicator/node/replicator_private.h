@@ -8,6 +8,7 @@
 
 #include "common/log/log.h"
 #include "common/loop/loop.h"
+#include "replicator/addresses/address_file.h"
 #include "replicator/core/core.h"
 #include "replicator/bootstrap/bootstrap.h"
 #include "replicator/log/entry_log.h"
@@ -74,6 +75,7 @@ struct replicator {
 	struct contact contacts[TRANSPORT_PEERS_MAX];
 	struct stranger strangers[STRANGERS_MAX];
 	unsigned tick_count;
+	struct roster listed; /* by -peers or the members file */
 	struct buffer saved_addresses; /* what the file "addresses" has */
 	struct server_set takers[FEATURE_COUNT]; /* see releases.c */
 	bool knows_releases; /* the file's, too */
@@ -296,9 +298,9 @@ bool contacts_is_up(const struct replicator *replicator, size_t number);
 /* `is_behind`: in order with what is large, see transport_send_behind(). */
 void contacts_send(struct replicator *replicator, uint64_t to,
     enum envelope_kind kind, struct slice body, bool is_behind);
-/* Dials a node at the address that an operator has listed. */
+/* Dials the nodes at the addresses that an operator has listed. */
 enum status contacts_list(struct replicator *replicator,
-    const struct peer *peer, struct error *err) MUST_CHECK;
+    const struct peers *peers, struct error *err) MUST_CHECK;
 /* Where members were reached before this start; after those listed. */
 void contacts_recall(struct replicator *replicator);
 /* Follows the members in the log. */

@@ -12,7 +12,7 @@
 #include "replicator/node/replicator.h"
 #include "replicator/writes/writes.h"
 
-/* After so many periods, a verdict is of the store as it has caught up. */
+/* By this many periods after a catch-up, the verdict reflects it. */
 #define CURRENT_PERIODS 3
 
 #define UNGUESSABLE_BYTES 32

@@ -464,7 +464,7 @@ on_retry(void *context)
 	dialer_start(outbound->dialer, &outbound->endpoint);
 }
 
-/* Not at once, since the owner is told. */
+/* Deferred, because the loss of the link calls a handler. */
 static void
 redial(struct outbound *outbound, const char *reason)
 {

@@ -1,2 +1,2 @@
 $(call library,replicator/upgrade,reachability.c,common/base common/codec\
-    common/os common/ipc config frontend/client replicator/protocol,-ljansson)
+    common/os common/ipc config frontend/client replicator/protocol replicator/addresses,-ljansson)

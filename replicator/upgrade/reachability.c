@@ -1,24 +1,20 @@
 #include "replicator/upgrade/reachability.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
 #include "common/base/arithmetic.h"
 #include "common/base/version.h"
 #include "common/codec/json_field.h"
-#include "common/codec/sealed.h"
 #include "common/ipc/cluster_report.h"
 #include "common/ipc/supervisor_client.h"
 #include "common/os/file.h"
 #include "common/os/sleep.h"
-#include "common/os/small_file.h"
 #include "config/config.h"
-#include "config/peers.h"
 #include "frontend/client/connection.h"
 #include "frontend/client/moment.h"
+#include "replicator/addresses/address_file.h"
 #include "replicator/protocol/envelope.h"
-#include "replicator/protocol/roster.h"
 
 /* The previous server waits ten seconds for two rounds and the pause. */
 #define ROUND_MS 3000U
@@ -87,17 +83,7 @@ read_listed(const struct config *config, const char *self,
 	out->setting = config_is(config, CONFIG_MEMBERS_FILE, "none")
 	    ? "-peers"
 	    : "the members file";
-	out->listed.count = peers.count;
-	for (size_t i = 0; i < peers.count; i++) {
-		const struct peer *peer = &peers.peers[i];
-		struct roster_member *member = &out->listed.members[i];
-		const char *host = peer->address.host;
-
-		snprintf(member->name, sizeof(member->name), "%s", peer->name);
-		snprintf(member->address, sizeof(member->address),
-		    strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host,
-		    peer->address.port);
-	}
+	address_list_of_peers(&peers, &out->listed);
 	return STATUS_OK;
 }
 
@@ -105,45 +91,12 @@ read_listed(const struct config *config, const char *self,
 static void
 read_remembered(const struct config *config, struct roster *out)
 {
-	struct buffer bytes = {0};
 	struct error ignored;
-	enum status status = small_file_read(file_system_real(),
-	    config_text(config, CONFIG_DATA_DIR), "addresses",
-	    envelope_body_bytes_max(ENVELOPE_ROSTER) + sizeof(uint64_t), &bytes,
-	    &ignored);
-	struct slice content = buffer_slice(&bytes);
 
-	if (status != STATUS_OK || !sealed_check(&content) ||
-	    roster_decode(content, out, &ignored) != STATUS_OK)
-		out->count = 0;
-	buffer_deinit(&bytes);
-}
-
-/* Returns "" if the roster has no member of that name. */
-static const char *
-find_address(const struct roster *roster, const char *name)
-{
-	for (size_t i = 0; i < roster->count; i++)
-		if (node_name_equal(roster->members[i].name, name))
-			return roster->members[i].address;
-	return "";
-}
-
-/* A listed address that differs from the remembered one voids them all. */
-static bool
-are_remembered_valid(const struct addresses *addresses)
-{
-	for (size_t i = 0; i < addresses->listed.count; i++) {
-		const struct roster_member *peer =
-		    &addresses->listed.members[i];
-		const char *remembered =
-		    find_address(&addresses->remembered, peer->name);
-
-		if (remembered[0] != '\0' &&
-		    strcmp(remembered, peer->address) != 0)
-			return false;
-	}
-	return true;
+	if (address_file_read(file_system_real(),
+		config_text(config, CONFIG_DATA_DIR), out,
+		&ignored) != STATUS_OK)
+		*out = (struct roster){0};
 }
 
 /*
@@ -187,10 +140,10 @@ static enum status
 refuse_unreachable(
     const struct addresses *addresses, const char *name, struct error *err)
 {
-	const char *address = find_address(&addresses->remembered, name);
+	const char *address = address_list_find(&addresses->remembered, name);
 
 	if (address[0] == '\0')
-		address = find_address(&addresses->listed, name);
+		address = address_list_find(&addresses->listed, name);
 	return error_set(err, STATUS_CONFLICT,
 	    "%s would be cut off from this node, which cannot connect to it%s%s"
 	    ": let all members connect to each other, by their firewalls and "
@@ -216,23 +169,24 @@ check_members(
 		if (field_is_true(member, "self") ||
 		    !field_is_true(member, "up"))
 			continue;
-		if (is_at(member, find_address(&addresses->listed, name),
+		if (is_at(member, address_list_find(&addresses->listed, name),
 			addresses->probe_ms))
 			knows_one = true;
 		else if (is_at(member,
-			     find_address(&addresses->remembered, name),
+			     address_list_find(&addresses->remembered, name),
 			     addresses->probe_ms))
 			moved = name;
 		else
 			return refuse_unreachable(addresses, name, err);
 	}
-	if (knows_one || moved == NULL || are_remembered_valid(addresses))
+	if (knows_one || moved == NULL ||
+	    address_file_applies(&addresses->remembered, &addresses->listed))
 		return STATUS_OK;
 	return error_set(err, STATUS_CONFLICT,
 	    "this node would be cut off, because %s has no running member's "
 	    "current address: list %s=%s there",
 	    addresses->setting, moved,
-	    find_address(&addresses->remembered, moved));
+	    address_list_find(&addresses->remembered, moved));
 }
 
 static bool

@@ -386,7 +386,7 @@ reads_see_what_was_acknowledged(void)
 	cluster_close(cluster);
 }
 
-/* The lists stay as they were, so the last one finds nobody by its own. */
+/* No list changes, so the last member needs its remembered addresses. */
 static void
 all_get_another_port_one_after_the_other(void)
 {
