@@ -75,6 +75,33 @@ give_one(const struct giving *giving, int fd)
 		    fd, "", giving->user, giving->group, AT_EMPTY_PATH);
 }
 
+/* A server's private files. Their content tells them from planted ones. */
+static void
+give_secrets(struct giving giving, int folder)
+{
+	static const struct {
+		const char *name;
+		const char *magic;
+	} secrets[] = {
+	    {"last-password", "kvpasswd"}, /* supervisor/FORMAT.md */
+	    {"cluster-key", "kvckey1\n"}, /* replicator/FORMAT.md */
+	};
+
+	giving.is_private = true;
+	for (size_t i = 0; i < sizeof(secrets) / sizeof(secrets[0]); i++) {
+		int fd = openat(folder, secrets[i].name,
+		    O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+		char magic[8];
+
+		if (fd < 0)
+			continue;
+		if (pread(fd, magic, sizeof(magic), 0) == sizeof(magic) &&
+		    memcmp(magic, secrets[i].magic, sizeof(magic)) == 0)
+			give_one(&giving, fd);
+		close(fd);
+	}
+}
+
 /* Takes `fd`, an open folder. */
 static void
 give_content(struct giving giving, int fd, unsigned depth)
@@ -126,5 +153,6 @@ owner_files_give(const char *folder, uid_t user, gid_t group)
 		return;
 	}
 	giving.device = info.st_dev;
+	give_secrets(giving, fd);
 	give_content(giving, fd, DEPTH_MAX);
 }

@@ -11,7 +11,8 @@
  * other users' files (fs.protected_hardlinks).
  *
  * kvctl creates files that only their owner can read. Those are given away only
- * within a store that root has made that way.
+ * within a store that root has made that way. A server's own private files are
+ * known by their names and first bytes.
  */
 #ifndef COMMON_OS_OWNER_FILES_H
 #define COMMON_OS_OWNER_FILES_H

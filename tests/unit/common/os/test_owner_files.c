@@ -47,6 +47,7 @@ static void
 what_a_server_has_made_is_given_and_nothing_else(void)
 {
 	char outside[PATH_BYTES_MAX];
+	FILE *key;
 
 	scratch_init(&scratch);
 	make_folder("data");
@@ -58,6 +59,10 @@ what_a_server_has_made_is_given_and_nothing_else(void)
 	make("data/another's", 0640);
 	CU_ASSERT_EQUAL(
 	    chown(scratch_path(&scratch, "data/another's"), 7, 0), 0);
+	make("data/last-password", 0600);
+	make("data/cluster-key", 0600);
+	key = fopen(scratch_path(&scratch, "data/cluster-key"), "w");
+	CU_ASSERT_TRUE(fputs("kvckey1\n", key) >= 0 && fclose(key) == 0);
 	make("outside", 0640);
 	snprintf(
 	    outside, sizeof(outside), "%s", scratch_path(&scratch, "outside"));
@@ -70,6 +75,8 @@ what_a_server_has_made_is_given_and_nothing_else(void)
 	CU_ASSERT_TRUE(is_given("data/shard-0/tables/1"));
 	CU_ASSERT_FALSE(is_given("data"));
 	CU_ASSERT_FALSE(is_given("data/secret"));
+	CU_ASSERT_FALSE(is_given("data/last-password"));
+	CU_ASSERT_TRUE(is_given("data/cluster-key"));
 	CU_ASSERT_FALSE(is_given("data/another's"));
 	CU_ASSERT_FALSE(is_given("data/link"));
 	CU_ASSERT_FALSE(is_given("outside"));

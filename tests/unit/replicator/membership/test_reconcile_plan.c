@@ -27,7 +27,8 @@ scene_init(struct scene *scene, const char *members, const char *listed,
 	*scene = (struct scene){.input = {.listed = &scene->listed,
 				    .stranger_count = strlen(stranger),
 				    .strangers = {&scene->stranger}},
-	    .stranger = {.id = STRANGER_ID, .name = {stranger[0]}}};
+	    .stranger = {
+		.id = STRANGER_ID, .is_admitted = true, .name = {stranger[0]}}};
 	*view = (struct change_view){
 	    .self = 1, .last_index = 1000, .is_settled = true};
 	for (size_t i = 0; members[i] != '\0'; i++) {
@@ -96,6 +97,16 @@ a_lost_disk_is_removed_before_its_replacement_is_added(void)
 }
 
 static void
+a_node_without_the_key_changes_nothing(void)
+{
+	struct scene scene;
+
+	scene_init(&scene, "vvd", "abc", "c");
+	scene.stranger.is_admitted = false;
+	expect_step(&scene, "");
+}
+
+static void
 a_member_that_is_up_is_not_replaced(void)
 {
 	expect("vvv", "abc", "c", "");
@@ -153,6 +164,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(listed_members_stay_even_if_they_are_down),
 	    SUITE_CASE(only_listed_nodes_are_added),
 	    SUITE_CASE(a_lost_disk_is_removed_before_its_replacement_is_added),
+	    SUITE_CASE(a_node_without_the_key_changes_nothing),
 	    SUITE_CASE(a_member_that_is_up_is_not_replaced),
 	    SUITE_CASE(a_node_with_other_data_replaces_no_member),
 	    SUITE_CASE(unlisted_members_that_are_down_are_removed_first),
