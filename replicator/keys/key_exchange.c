@@ -241,7 +241,7 @@ key_taker_trouble(const struct key_taker *taker, const struct key_node *node)
 		       "the same auth.password";
 	case KEY_REVOKED_PASSWORD:
 		return "admits no node, because its auth.password has been "
-		       "replaced; give all nodes the current password";
+		       "replaced or revoked; give all nodes the current one";
 	case KEY_UNKNOWN_ADDRESS:
 		return "has not admitted this node; it must reach this node at "
 		       "an address that it lists, or that 'kvctl cluster add' "
