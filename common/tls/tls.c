@@ -400,14 +400,12 @@ struct tls_session *
 tls_session_of_context(SSL_CTX *context, enum tls_use use)
 {
 	struct tls_session *session = mem_new(sizeof(*session));
+	BIO *bio = tls_wire_bio(&session->wire);
 
 	session->use = use;
 	session->ssl = SSL_new(context);
-	session->input = BIO_new(BIO_s_mem());
-	session->output = BIO_new(BIO_s_mem());
-	CHECK(session->ssl != NULL && session->input != NULL &&
-	    session->output != NULL);
-	SSL_set_bio(session->ssl, session->input, session->output);
+	CHECK(session->ssl != NULL);
+	SSL_set_bio(session->ssl, bio, bio);
 	return session;
 }
 
@@ -448,18 +446,6 @@ tls_session_is_with(const struct tls_session *session, const char *name)
 	return certificate != NULL &&
 	    X509_check_host(certificate, name, size_of_name(name), 0, NULL) ==
 	    1;
-}
-
-static void
-take_output(struct tls_session *session, struct buffer *output)
-{
-	int size;
-
-	while ((size = (int)BIO_ctrl_pending(session->output)) > 0) {
-		CHECK(BIO_read(session->output,
-			  buffer_reserve(output, (size_t)size), size) == size);
-		buffer_commit(output, (size_t)size);
-	}
 }
 
 /* Whether `result` of a call says no more than that more must come first. */
@@ -574,8 +560,8 @@ void
 tls_session_finish(struct tls_session *session, struct buffer *output)
 {
 	ERR_clear_error();
+	session->wire = (struct tls_wire){.output = output};
 	(void)SSL_shutdown(session->ssl);
-	take_output(session, output);
 }
 
 enum status
@@ -585,16 +571,14 @@ tls_session_decrypt(struct tls_session *session, struct slice bytes,
 	size_t plain_bytes = buffer_size(plain);
 	int got;
 
-	CHECK(bytes.size <= INT_MAX);
 	follow_records(session, bytes);
-	CHECK(BIO_write(session->input, bytes.data, (int)bytes.size) ==
-	    (int)bytes.size);
+	session->wire = (struct tls_wire){bytes, output};
 	ERR_clear_error();
+	/* OpenSSL asks for more only after it has taken all of the input. */
 	while ((got = SSL_read(session->ssl,
 		    buffer_reserve(plain, RECORD_BYTES_MAX),
 		    RECORD_BYTES_MAX)) > 0)
 		buffer_commit(plain, (size_t)got);
-	take_output(session, output);
 	if (!is_waiting(session, got))
 		return session_failed(session, err);
 	/* These bytes may have finished a handshake with the previous CAs. */
@@ -615,9 +599,9 @@ tls_session_encrypt(struct tls_session *session, struct slice plain,
 	if (check_peer(session, err) != STATUS_OK)
 		return err->code;
 	ERR_clear_error();
+	session->wire = (struct tls_wire){.output = output};
 	done = SSL_write(session->ssl, plain.data, (int)plain.size);
 	*is_taken = done > 0;
-	take_output(session, output);
 	return *is_taken || is_waiting(session, done)
 	    ? STATUS_OK
 	    : session_failed(session, err);

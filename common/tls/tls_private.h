@@ -5,12 +5,12 @@
 #include <openssl/ssl.h>
 
 #include "common/tls/tls.h"
+#include "common/tls/tls_wire.h"
 
 struct tls_session {
 	enum tls_use use;
 	SSL *ssl;
-	BIO *input; /* both are the ssl's, and in memory */
-	BIO *output;
+	struct tls_wire wire;
 	struct trust_check
 	    *check; /* changes even in a const session; or NULL */
 	/* Of the record that is arriving: */

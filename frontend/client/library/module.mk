@@ -12,7 +12,7 @@ LIBKVSTORE_SOURCES := \
     $(patsubst %,common/codec/%.c,hex integer key_slot) common/command/key_space.c \
     $(patsubst %,common/shard/%.c,shard_info shard_map shard_report slot slot_set slot_table) \
     $(patsubst %,common/os/%.c,clock host) \
-    $(patsubst %,common/tls/%.c,credentials tls trust) \
+    $(patsubst %,common/tls/%.c,credentials tls tls_wire trust) \
     $(patsubst %,frontend/protocol/%.c,consistency frame frame_event frame_export frame_reply frame_request frame_slots) \
     $(patsubst %,frontend/client/%.c,client connection dial event_reader failover node_identity) \
     $(patsubst %,frontend/client/library/%.c,batch calls cursor request store watch)
