@@ -75,7 +75,7 @@ give_one(const struct giving *giving, int fd)
 		    fd, "", giving->user, giving->group, AT_EMPTY_PATH);
 }
 
-/* A server's private files. Their content tells them from planted ones. */
+/* A server's private files. The magic distinguishes them from planted ones. */
 static void
 give_secrets(struct giving giving, int folder)
 {

@@ -26,7 +26,7 @@ tls_psk_create(void)
 	CHECK(context != NULL);
 	CHECK(SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1);
 	CHECK(SSL_CTX_set_ciphersuites(context, CIPHER_SUITE) == 1);
-	/* No CA is trusted, so a certificate cannot stand in for the key. */
+	/* No CA is trusted, so a certificate cannot replace the key. */
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
 	SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
 	CHECK(SSL_CTX_set_num_tickets(context, 0) == 1);

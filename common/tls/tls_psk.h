@@ -15,7 +15,7 @@
 
 #define TLS_BINDING_BYTES 32
 
-/* What the other side of a ready session has proved to have. */
+/* How the peer of a ready session has authenticated itself. */
 enum tls_proof {
 	TLS_PROOF_CERTIFICATE,
 	TLS_PROOF_KEY,

@@ -53,7 +53,7 @@ enum link_kind channel_kind(const struct channel *channel);
 /* tls_session_binding(). */
 void channel_binding(const struct channel *channel, uint8_t *out);
 
-/* tls_session_is_with(); true without certificates, where nobody can tell. */
+/* tls_session_is_with(); always true on a link without certificates. */
 bool channel_is_with(const struct channel *channel, const char *name);
 
 /* The kernel took less than it was given: send when it is ready to write. */
