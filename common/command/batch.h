@@ -52,6 +52,7 @@ struct batch {
 	uint32_t range_count; /* DELETE_RANGE commands */
 	bool reads; /* some command has to be judged by what the store has */
 	bool expires; /* some command sets a deadline */
+	bool has_range_check; /* range_check.h */
 	size_t data_bytes; /* keys, values, and the bounds of ranges */
 	/* Keys and bounds that may get a prefix: not key_is_plain(). */
 	uint32_t prefixed_count;

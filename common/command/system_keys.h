@@ -75,6 +75,12 @@
 #define COLLECT_KEY "janitor"
 /* A DELETE_RANGE marks the start of FT.DROPINDEX DD: drop_marker.h. */
 #define DROP_MARKER_KEY_PREFIX "dropindex/"
+/*
+ * A CHECK names the ranges that a transaction has read: range_check.h. It is
+ * under FUNCTION_CATALOG_KEY, where every release lets a script worker send
+ * commands. No name of a library has a colon.
+ */
+#define RANGE_CHECK_KEY_PREFIX "function/:ranges"
 /* A group carries scripts to the leader: common/ipc/script_batch.h. */
 #define SCRIPT_BATCH_KEY "scripts"
 

@@ -6,6 +6,7 @@
 #include "common/base/mem.h"
 #include "common/command/bundle.h"
 #include "common/command/stamp.h"
+#include "common/command/write_history.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"
@@ -33,6 +34,9 @@ struct proposals {
 	struct proposal *open[PROPOSALS_MAX]; /* oldest first */
 	size_t open_count;
 	struct proposal all[PROPOSALS_MAX];
+	uint64_t open_index; /* in the log, of the newest open proposal */
+	struct write_history history;
+	uint64_t history_term;
 };
 
 static uint64_t
@@ -85,6 +89,21 @@ proposals_count(const struct proposals *proposals)
 	return proposals->count;
 }
 
+/* In other terms, the log may have got writes that the history lacks. */
+static void
+follow_log(struct proposals *proposals)
+{
+	struct replicator_status status;
+
+	replicator_status(proposals->options.replicator, &status);
+	if (status.term != proposals->history_term)
+		write_history_reset(
+		    &proposals->history, true, status.last_index);
+	proposals->history_term =
+	    status.role == REPLICATOR_LEADER ? status.term : 0;
+	proposals->open_index = status.last_index + proposals->open_count;
+}
+
 struct proposal *
 proposals_begin(struct proposals *proposals)
 {
@@ -99,18 +118,31 @@ proposals_begin(struct proposals *proposals)
 	proposal->is_used = true;
 	proposals->count++;
 	proposals->open[proposals->open_count++] = proposal;
+	follow_log(proposals);
 	return proposal;
 }
 
 bool
-proposal_add(struct proposal *proposal, struct slice batch)
+proposal_add(
+    struct proposal *proposal, struct slice batch, bool has_range_check)
 {
+	struct proposals *proposals = proposal->proposals;
 	struct bundle_builder *builder = &proposal->builder;
+	struct batch decoded;
+	struct error err;
 
 	if (builder->batch_count > 0 &&
 	    bundle_builder_bytes(builder) + batch.size > PROPOSAL_BYTES_AIM)
 		return false;
-	return bundle_builder_add(builder, batch);
+	if (!bundle_builder_add(builder, batch))
+		return false;
+	if (UNLIKELY(write_history_advance(
+		&proposals->history, proposals->open_index, has_range_check))) {
+		CHECK(batch_decode(batch, &decoded, &err) == STATUS_OK);
+		write_history_add(&proposals->history, &decoded,
+		    builder->buffer.data + builder->buffer.end - batch.size);
+	}
+	return true;
 }
 
 static void
@@ -201,5 +233,6 @@ proposals_close(struct proposals *proposals)
 		return;
 	for (size_t i = 0; i < PROPOSALS_MAX; i++)
 		bundle_builder_deinit(&proposals->all[i].builder);
+	write_history_deinit(&proposals->history);
 	mem_free(proposals);
 }

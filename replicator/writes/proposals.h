@@ -56,8 +56,12 @@ bool proposals_may_begin(struct proposals *proposals);
 /* An open one, empty, if one may begin. */
 struct proposal *proposals_begin(struct proposals *proposals);
 
-/* False, and nothing is done, if it has enough, or no room. */
-bool proposal_add(struct proposal *proposal, struct slice batch);
+/*
+ * Adds a batch to the newest proposal, and decides its range checks there. False,
+ * and nothing is done, if it has enough, or no room.
+ */
+bool proposal_add(
+    struct proposal *proposal, struct slice batch, bool has_range_check);
 
 /* Proposes those that are open, also one without batches: a tick. */
 void proposals_submit(struct proposals *proposals);

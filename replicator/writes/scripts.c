@@ -8,6 +8,7 @@
 #include "common/codec/append.h"
 #include "common/command/batch.h"
 #include "common/command/key_space.h"
+#include "common/command/range_check.h"
 #include "common/command/system_keys.h"
 #include "common/ipc/damage_reporter.h"
 #include "common/ipc/ipc_client.h"
@@ -334,12 +335,16 @@ add_group(
 	if (batch_decode(bytes, &batch, &ignored) != STATUS_OK)
 		return false;
 	cursor = batch_cursor_at_start(&batch);
-	for (; batch_cursor_next(&cursor, &command, &group_end); last = command)
+	for (; batch_cursor_next(&cursor, &command, &group_end);
+	     last = command) {
 		/* Scripts may write only client data. */
-		if (command.database == SYSTEM_DATABASE ||
-		    !round_quota_admit(&scripts->quota, &last, &command) ||
-		    !batch_builder_add(outcome, &command))
+		bool is_allowed = command.database == SYSTEM_DATABASE
+		    ? range_check_matches(&command)
+		    : round_quota_admit(&scripts->quota, &last, &command);
+
+		if (!is_allowed || !batch_builder_add(outcome, &command))
 			return false;
+	}
 	return true;
 }
 

@@ -73,6 +73,7 @@ struct write {
 	struct batch_origin origin;
 	bool is_in_doubt; /* it may be in a log, or get there */
 	bool may_set_deadlines;
+	bool has_range_check;
 	uint64_t due_ms;
 	struct forwarding forwarding; /* FORWARDED: how */
 	const struct proposal *proposal; /* PROPOSED: in which */
@@ -215,6 +216,7 @@ insert(struct writes *writes, struct write *write, const struct batch *batch,
 	writes->bytes[WRITE_WAITING] += bytes.size;
 	TAILQ_INSERT_TAIL(&writes->all, write, link);
 	write->may_set_deadlines = deadlines_may_be_in(batch);
+	write->has_range_check = batch->has_range_check;
 	if (UNLIKELY(must_wait(writes, batch)))
 		move(writes, write, WRITE_HELD);
 	else
@@ -590,7 +592,7 @@ fill(struct writes *writes, struct proposal *proposal)
 			continue;
 		move(writes, write, WRITE_WAITING);
 		if (batch_decode(outcome, &batch, &ignored) != STATUS_OK ||
-		    !proposal_add(proposal, outcome))
+		    !proposal_add(proposal, outcome, batch.has_range_check))
 			continue;
 		ticks_note_batch(writes->ticks, &batch);
 		move(writes, write, WRITE_PROPOSED);
@@ -598,7 +600,8 @@ fill(struct writes *writes, struct proposal *proposal)
 	}
 	TAILQ_FOREACH(write, &writes->all, link) {
 		if (write->state != WRITE_WAITING ||
-		    !proposal_add(proposal, write->batch))
+		    !proposal_add(
+			proposal, write->batch, write->has_range_check))
 			continue;
 		/* A time to live counts from the stamp, not the arrival. */
 		if (write->may_set_deadlines &&

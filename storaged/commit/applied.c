@@ -375,6 +375,7 @@ commit_close(struct commit *commit)
 	changes_deinit(&commit->changes);
 	index_feed_close(&commit->index_feed, commit->point.sequence);
 	bundle_deinit(&commit->bundle);
+	write_history_deinit(&commit->history);
 	mem_free(commit);
 }
 
@@ -615,6 +616,7 @@ commit_begin(struct commit *commit, struct journal *journal,
 {
 	commit->journal = journal;
 	commit->usage = usage;
+	write_history_reset(&commit->history, false, commit->point.sequence);
 	if (commit->crashes != NULL && !commit->config->options.replicated)
 		crash_tracker_on_recovered(commit->crashes);
 	return commit_publish(commit, err);

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 
 #include "common/command/bundle.h"
+#include "common/command/write_history.h"
 #include "storaged/apply/apply.h"
 #include "storaged/commit/changes.h"
 #include "storaged/commit/commit.h"
@@ -37,6 +38,7 @@ struct commit {
 	/* More than a single batch has failed: the engine must stop. */
 	bool has_failed;
 	struct index_feed index_feed;
+	struct write_history history; /* of a standalone store */
 	struct crash_tracker *crashes; /* owned; NULL: not tracked */
 };
 

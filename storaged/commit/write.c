@@ -94,6 +94,9 @@ write_one(struct commit *commit, struct engine_request *request,
 		return STATUS_OK;
 	batch_set_stamp(request->batch, now_ms);
 	batch.stamp_ms = now_ms;
+	if (UNLIKELY(write_history_advance(&commit->history,
+		commit->point.sequence + 1, batch.has_range_check)))
+		write_history_add(&commit->history, &batch, request->batch);
 	if (commit_apply(commit, &batch, &result, err) != STATUS_OK) {
 		/* The journal may have it, or not: then it is not refused. */
 		if (commit->has_failed)

@@ -5,6 +5,8 @@
  */
 #include "common/base/mem.h"
 #include "common/command/batch.h"
+#include "common/command/range_check.h"
+#include "common/command/write_history.h"
 #include "tests/fuzz/batch_repair.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -56,6 +58,30 @@ build_rest(const struct batch *batch, uint32_t skipped)
 	batch_builder_deinit(&builder);
 }
 
+/* Each key also serves as a list of ranges. A verdict keeps the batch valid. */
+static void
+check_ranges(const struct batch *batch)
+{
+	struct batch_cursor cursor = batch_cursor_at_start(batch);
+	uint8_t *bytes = mem_dup(batch->bytes.data, batch->bytes.size);
+	struct write_history history = {0};
+	struct written_keys written;
+	struct command command;
+	struct batch decided;
+	struct error err;
+	bool group_end;
+
+	while (batch_cursor_next(&cursor, &command, &group_end))
+		if (written_keys_find(&command, &written))
+			(void)range_list_overlaps(command.key, &written);
+	CHECK(write_history_advance(&history, 1, true));
+	write_history_add(&history, batch, bytes);
+	CHECK(batch_decode(slice_of(bytes, batch->bytes.size), &decided,
+		  &err) == STATUS_OK);
+	write_history_deinit(&history);
+	mem_free(bytes);
+}
+
 static void
 decode(struct slice bytes)
 {
@@ -66,6 +92,7 @@ decode(struct slice bytes)
 		return;
 	CHECK(slice_equal(batch.bytes, bytes));
 	build_again(&batch);
+	check_ranges(&batch);
 	if (batch.group_count > 1)
 		build_rest(&batch,
 		    1 + bytes.data[bytes.size - 1] % (batch.group_count - 1));
