@@ -134,6 +134,29 @@ hash_is_expired(struct slice value, uint64_t now_ms)
 }
 
 uint64_t
+hash_last_deadline(struct slice value)
+{
+	struct hash_field field;
+	struct packed fields;
+	struct large large;
+	uint64_t last_ms = 0;
+
+	if (large_open(value, &large))
+		return large.deadlines.count == large.count
+		    ? large.deadlines.last_ms
+		    : UINT64_MAX;
+	if (!packed_open(value, &fields))
+		return UINT64_MAX;
+	while (fields.count > 0) {
+		if (!hash_field_next(&fields, &field) || field.deadline_ms == 0)
+			return UINT64_MAX;
+		if (field.deadline_ms > last_ms)
+			last_ms = field.deadline_ms;
+	}
+	return last_ms;
+}
+
+uint64_t
 hash_first_deadline(struct slice value)
 {
 	struct packed fields;

@@ -84,9 +84,11 @@ hash_has_deadlines(enum value_type type, struct slice value)
 	    (value.data[0] & VALUE_HEAD_TYPE) == VALUE_TIMED_HASH;
 }
 
-/* These two take such a value, which may be inline or metadata. */
+/* These three take such a value, which may be inline or metadata. */
 bool hash_is_expired(struct slice value, uint64_t now_ms);
 uint64_t hash_first_deadline(struct slice value);
+/* Returns UINT64_MAX if a field has no deadline. */
+uint64_t hash_last_deadline(struct slice value);
 
 /* Counts the expired fields of a large hash, in its tree of deadlines. */
 enum status

@@ -365,6 +365,10 @@ tree_rotate(struct tree *tree, struct recovery_point *point,
 			first_sequence, need, &tree->active, err) != STATUS_OK)
 			return err->code;
 	}
+	if (tree->frozen_count > 0)
+		memtable_writer_link(
+		    tree->frozen[tree->frozen_count - 1].memtable,
+		    tree->active);
 	/* The variable lets any test run with recycling: tests/README.md. */
 	if (tree->recycles || getenv("RECYCLE_ALWAYS") != NULL)
 		memtable_writer_enable_recycling(tree->active);

@@ -77,7 +77,9 @@ struct memtable_header {
 	uint64_t checksum; /* of all bytes before it */
 	/* (shared) Versions superseded up to here may have been overwritten. */
 	_Atomic uint64_t recycled_sequence;
-	uint8_t unused_line[48];
+	/* (shared) The number of the next memtable; 0: none, or not known. */
+	_Atomic uint64_t successor;
+	uint8_t unused_line[40];
 	/* Apart from what every insert changes, for readers' caches. */
 	_Atomic uint32_t newest_range; /* (shared) */
 	uint8_t unused_range_line[60];

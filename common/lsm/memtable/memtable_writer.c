@@ -579,3 +579,11 @@ memtable_writer_number(const struct memtable_writer *writer)
 {
 	return writer->reader.number;
 }
+
+void
+memtable_writer_link(
+    struct memtable_writer *writer, const struct memtable_writer *successor)
+{
+	atomic_store_explicit(&writer->header->successor,
+	    successor->reader.number, memory_order_release);
+}

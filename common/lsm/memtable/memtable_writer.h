@@ -172,4 +172,8 @@ memtable_writer_stats(struct memtable_writer *writer);
 
 uint64_t memtable_writer_number(const struct memtable_writer *writer);
 
+/* Records for readers which memtable takes the writes after this one. */
+void memtable_writer_link(
+    struct memtable_writer *writer, const struct memtable_writer *successor);
+
 #endif

@@ -1,4 +1,5 @@
-$(call library,common/lsm/memtable,memtable_deadlines.c memtable_iterator.c memtable_part.c \
+$(call library,common/lsm/memtable,memtable_changes.c \
+    memtable_deadlines.c memtable_iterator.c memtable_part.c \
     memtable_pin.c memtable_reader.c memtable_recycler.c memtable_shortcuts.c \
     memtable_tiers.c memtable_writer.c,common/base common/codec common/os \
     common/lsm/record,)

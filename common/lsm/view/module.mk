@@ -1,5 +1,5 @@
 $(call library,common/lsm/view,control.c control_history.c control_monitor.c memtable_cover.c memtable_place.c table_run.c view.c \
-    view_description.c view_find.c view_hidden.c view_history.c view_largest.c view_publisher.c \
+    view_changes.c view_description.c view_find.c view_hidden.c view_history.c view_largest.c view_publisher.c \
     view_read_ahead.c view_reader.c view_reader_pin.c \
     view_sample.c view_scan.c,common/base common/codec common/command common/os \
     common/store common/types common/shard \

@@ -41,6 +41,7 @@ struct view_scan {
 	uint64_t tombstones_after;
 	const struct slot_set *selected;
 	bool is_reverse;
+	bool skips_checksums;
 	struct buffer bound; /* the end; backwards the first key to be shown */
 	struct iterator *it; /* made by the first call, under the guard */
 	/*
@@ -163,6 +164,12 @@ view_scan_stored(struct view_scan *scan, uint64_t tombstones_after,
 	scan->tombstones_after = tombstones_after;
 	scan->selected = slots;
 	scan->spaces = *spaces;
+}
+
+void
+view_scan_skip_checksums(struct view_scan *scan)
+{
+	scan->skips_checksums = true;
 }
 
 void
@@ -379,7 +386,7 @@ static enum status
 visit(struct scan_call *call, const struct entry *entry, struct error *err)
 {
 	if (value_type_has_header(entry->type) &&
-	    entry->unverified_in != NULL &&
+	    entry->unverified_in != NULL && !call->scan->skips_checksums &&
 	    table_reader_verify_value(
 		entry->unverified_in, entry->value, err) != STATUS_OK)
 		return err->code;

@@ -101,6 +101,9 @@ void view_scan_hide_foreign(struct view_scan *scan, struct slot_table *slots,
 void view_scan_stored(struct view_scan *scan, uint64_t tombstones_after,
     const struct slot_set *slots, const struct key_spaces *spaces);
 
+/* Lets view_scan_visit() pass values without verifying their checksums. */
+void view_scan_skip_checksums(struct view_scan *scan);
+
 /* NULL is allowed. */
 void view_scan_close(struct view_scan *scan);
 

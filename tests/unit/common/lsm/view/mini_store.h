@@ -135,7 +135,8 @@ mini_add_memtable(struct mini_store *store)
 	mini_must(memtable_writer_create(file_system_real(), path, &options,
 		      &store->memtables[0], &err),
 	    &err);
-	store->memtable_count++;
+	if (store->memtable_count++ > 0)
+		memtable_writer_link(store->memtables[1], store->memtables[0]);
 }
 
 /* Opens the folders below `root`, made if missing, as a new incarnation. */
