@@ -26,6 +26,7 @@
 #include "frontend/redis/server/resp_parameters.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/commands/count_cache.h"
+#include "frontend/redis/commands/count_thread.h"
 #include "frontend/core/call/tcp_shared.h"
 
 /* Replies that one turn makes for a client, if there are others. */
@@ -130,6 +131,7 @@ tcp_open(struct front *front, struct net_options *options)
 	tcp->reader.view = front->reader;
 	tcp->store = tcp_reader_store(&tcp->reader);
 	tcp->store.counts = count_cache_create(front->reader);
+	tcp->count_thread = count_thread_create(front, tcp->store.counts);
 	tcp->store.lookups = &front->tally.lookups;
 	front->pause_page = pause_page_open(directory);
 	front->worker_page = worker_page_open(
@@ -167,6 +169,7 @@ tcp_close(void *context)
 	resp_worker_close(tcp->resp);
 	worker_page_close(tcp->front->worker_page);
 	pause_page_close(tcp->front->pause_page);
+	count_thread_close(tcp->count_thread);
 	count_cache_close(tcp->store.counts);
 	key_reader_deinit(&tcp->reader);
 	mem_free(tcp);

@@ -31,7 +31,7 @@ $(call library,frontend/core,\
     session/staged_commit.c session/staged_key.c session/staging.c \
     session/session_shortage.c session/write_pacing.c session/write_quota.c \
     store/buckets.c store/cold_reads.c store/entity_tags.c \
-    store/element_edit.c store/list_ref.c \
+    store/element_edit.c store/exact_counts.c store/list_ref.c \
     store/element_walk.c store/queue_probe.c store/write_effect.c \
     store/key_reader.c store/reads.c store/stored_map.c \
     store/tcp_reader.c store/value_chunks.c store/value_view.c \
@@ -56,7 +56,7 @@ $(call unit_tests,frontend/core,\
     expiry/test_expiry_index expiry/test_event_classes \
     messaging/test_message_audit \
     messaging/test_messages session/test_reservations store/test_reads \
-    store/test_tcp_reader \
+    store/test_exact_counts store/test_tcp_reader \
     trace/test_trace_sampler trace/test_trace_words \
     watch/test_watch worker/test_client_limits worker/test_memory_quota)
 $(call unit_tests,frontend/core,call/test_tcp_copies,tests/support/memory)

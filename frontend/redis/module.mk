@@ -20,7 +20,8 @@ $(call library,frontend/redis,\
     cluster/cluster_map.c cluster/cluster_replies.c cluster/cluster_route.c \
     cluster/cluster_topology.c cluster/node_role.c cluster/resp_cluster.c \
     cluster/shard_route.c cluster/slot_stats.c \
-    commands/count_cache.c commands/key_counter.c \
+    commands/count_cache.c commands/count_thread.c commands/key_counter.c \
+    commands/resp_dbsize.c \
     commands/delivery_budget.c commands/delivery_size.c \
     commands/function_catalog.c commands/resp_functions.c \
     commands/resp_access.c \

@@ -9,6 +9,7 @@
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/commands/multi_route.h"
+#include "frontend/redis/commands/resp_dbsize.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_slots.h"
 #include "frontend/redis/commands/resp_transaction.h"
@@ -160,6 +161,25 @@ check_owner(struct resp *resp, struct error *err)
 	return check.status;
 }
 
+static void
+check_command_count(void *is_long, const struct resp_call *call)
+{
+	*(bool *)is_long = *(bool *)is_long || resp_dbsize_is_long(call);
+}
+
+/* The transaction route is closed while the write client is. */
+static bool
+counts_many_keys(struct resp *resp, const struct multi_facts *facts)
+{
+	bool is_long = false;
+
+	if (facts->scans_keys &&
+	    write_client_is_open(resp->tcp->front->write_client))
+		resp_transaction_show(resp->client.transaction, &resp->call,
+		    check_command_count, &is_long);
+	return is_long;
+}
+
 /* All commands run even after a miss, so that their disk reads overlap. */
 static enum answer
 run_commands(struct resp *resp, struct request *request)
@@ -196,6 +216,7 @@ run_read(struct resp *resp, struct request *request, struct multi_facts *facts)
 	if (check_owner(resp, &err) != STATUS_OK)
 		return refuse_exec(request, &err);
 	facts->stores_cursor = cursor_writer_would_store(resp);
+	facts->counts_many_keys = counts_many_keys(resp, facts);
 	if (multi_route_choose(facts).route != ROUTE_READ)
 		return ANSWER_WRITES;
 	if (!resp_exec_is_repeatable(resp)) {
@@ -371,7 +392,8 @@ resp_exec_run(struct resp *resp, struct request *request, bool is_among_scripts)
 		facts.has_no_valid_write = facts.writes;
 		return run_read(resp, request, &facts);
 	}
-	facts.stores_cursor = !facts.writes;
+	facts.stores_cursor = !facts.writes && cursor_writer_would_store(resp);
+	facts.counts_many_keys = !facts.writes && !facts.stores_cursor;
 	chosen = multi_route_choose(&facts);
 	if (chosen.route == ROUTE_WRITE) {
 		if (front_refresh(resp->tcp->front, &err) != STATUS_OK)

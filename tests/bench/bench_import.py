@@ -34,8 +34,7 @@ def import_seconds(keys: int, *source: str) -> float:
         kvctl_text(node, "import", *source, timeout=600)
         seconds = time.monotonic() - start
         count = call(node.address("tcp")[1], "DBSIZE")
-        # Above a million keys, DBSIZE is an estimate within 5 %.
-        if abs(count - keys) > (keys // 20 if keys > 1000000 else 0):
+        if count != keys:
             sys.exit("%d of %d keys were imported" % (count, keys))
         return seconds
 

@@ -22,6 +22,7 @@ extern const struct session_protocol redis_listener_protocol;
 
 struct client_memory;
 struct cluster_map;
+struct count_thread;
 struct cursor_writer;
 struct resp_server;
 struct script_client;
@@ -41,6 +42,7 @@ struct tcp_shared {
 	struct trackers *trackers; /* clients that get invalidations */
 	struct waiters *waiters; /* blocked clients */
 	struct client_memory *client_memory;
+	struct count_thread *count_thread;
 	struct cursor_writer *cursor_writer;
 	struct script_client *scripts;
 	struct cluster_map *cluster;

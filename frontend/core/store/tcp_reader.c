@@ -228,6 +228,15 @@ reader_features(void *context)
 	return view_reader_features(reader->view);
 }
 
+static struct snapshot_position
+reader_position(void *context)
+{
+	const struct key_reader *reader = context;
+
+	return (struct snapshot_position){view_reader_sequence(reader->view),
+	    view_reader_applied_index(reader->view)};
+}
+
 struct tcp_store
 tcp_reader_store(struct key_reader *reader)
 {
@@ -244,5 +253,6 @@ tcp_reader_store(struct key_reader *reader)
 	    .time = reader_time,
 	    .slots = reader_slots,
 	    .features = reader_features,
+	    .position = reader_position,
 	};
 }

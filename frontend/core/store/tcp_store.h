@@ -16,11 +16,13 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "common/command/range_check.h"
 #include "common/lsm/record/key_count.h"
 #include "common/types/value_type.h"
 #include "frontend/core/store/lookups.h"
 
 struct count_cache;
+struct exact_counts;
 struct slot_table;
 
 /* Keys that are told to be looked up next. */
@@ -91,6 +93,12 @@ struct tcp_store {
 	    struct error *err);
 
 	/*
+	 * Counts a whole database at once, if that is faster than count(). Otherwise
+	 * returns false, or is NULL.
+	 */
+	bool (*size)(void *context, unsigned database, uint64_t *keys);
+
+	/*
 	 * Appends a key from which on to look for one at random, or nothing:
 	 * from the first on.
 	 */
@@ -113,8 +121,14 @@ struct tcp_store {
 	/* As view_reader_features(). NULL in a store that records none. */
 	uint32_t (*features)(void *context);
 
+	/* For a range check. NULL in a store that is not a snapshot of a log. */
+	struct snapshot_position (*position)(void *context);
+
 	/* Recent key counts of this store; NULL: none are kept. */
 	struct count_cache *counts;
+
+	/* For size() of an overlay on this store; may be NULL. */
+	struct exact_counts *exact_counts;
 
 	/* Where clients' lookups are counted; NULL: nowhere. */
 	struct lookups *lookups;

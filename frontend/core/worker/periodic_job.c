@@ -32,10 +32,18 @@ periodic_job_start(struct periodic_job *job, const struct front *front,
 }
 
 void
-periodic_job_deinit(struct periodic_job *job)
+periodic_job_stop(struct periodic_job *job)
 {
 	loop_watch_close(job->watch);
 	executor_close(job->executor);
+	job->watch = NULL;
+	job->executor = NULL;
+}
+
+void
+periodic_job_deinit(struct periodic_job *job)
+{
+	periodic_job_stop(job);
 	loop_timer_close(job->timer);
 	periodic_job_close_reader(job);
 }

@@ -33,6 +33,9 @@ void periodic_job_start(struct periodic_job *job, const struct front *front,
     void (*on_timer)(void *context), uint64_t delay_ms);
 
 /* Waits for a round that is running, and does not call its on_done. */
+void periodic_job_stop(struct periodic_job *job);
+
+/* Stops the job, and closes its timer and its reader. */
 void periodic_job_deinit(struct periodic_job *job);
 
 /* Opens the reader unless it is open. Each round must refresh it. */

@@ -16,17 +16,22 @@
 
 #include "common/lsm/record/key_count.h"
 
+#define COUNT_DRIFT_DIVISOR 64
+
 struct count_cache;
 struct view_reader;
 
 /* The state of the store, as far as it concerns counts. */
 struct store_version {
 	uint64_t sequence;
+	uint64_t incarnation; /* of storaged */
 	uint64_t view; /* changes with each flush and compaction */
 	uint64_t
 	    range_sequence; /* of the newest range deletion in a memtable */
 	uint64_t now_ms;
 };
+
+struct store_version store_version_of(struct view_reader *reader);
 
 /* Borrows the reader. */
 struct count_cache *count_cache_create(struct view_reader *reader);
@@ -40,10 +45,15 @@ void count_cache_add(struct count_cache *cache, unsigned database,
     const struct store_version *version, const struct key_count *count,
     bool is_exact);
 
+/* Keeps an exact count, which expiry lowers by at most 1/64 before `stale_ms`. */
+void count_cache_add_exact(struct count_cache *cache, unsigned database,
+    const struct store_version *version, const struct key_count *count,
+    uint64_t stale_ms);
+
 /*
- * Returns true if writes have changed the kept count by at most 1/64, and no
- * key can have expired for longer than 0.1 s. *is_exact: the count was exact,
- * and cannot have changed.
+ * Returns true if writes have changed the kept count by at most 1/64. So has
+ * expiry, or the count is at most 0.1 s old. *is_exact: the count was exact, and
+ * cannot have changed.
  */
 bool count_cache_find(const struct count_cache *cache, unsigned database,
     const struct store_version *now, struct key_count *out, bool *is_exact);

@@ -1,5 +1,5 @@
 /*
- * key_counter - counts the keys of a database, for DBSIZE and INFO.
+ * key_counter - counts the keys of a database, for INFO and a small DBSIZE.
  *
  * An LSM store does not know whether a write adds a key, and finding out would
  * slow down every SET. So keys are counted when a client asks. Each run counts

@@ -7,7 +7,6 @@
 #include "frontend/redis/commands/resp_multi_get.h"
 #include "frontend/redis/commands/resp_string.h"
 #include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/redis/commands/key_counter.h"
 #include "frontend/core/store/tcp_store.h"
 
 /* For resp_have_keys(): its limit in one turn, and what does not count. */
@@ -344,31 +343,6 @@ resp_scan_prefix(struct resp_call *call, struct slice prefix,
 	buffer_deinit(&start);
 	buffer_deinit(&end);
 	return status;
-}
-
-/* DBSIZE is exact up to this many keys. */
-#define DBSIZE_EXACT_MAX 1000000u
-
-static enum answer
-step_dbsize(struct resp_call *call)
-{
-	struct key_count count;
-	struct error err;
-	enum status status = key_counter_run(call->store, call->database,
-	    call->task, DBSIZE_EXACT_MAX, &count, &err);
-
-	if (status == STATUS_BUSY)
-		return ANSWER_AGAIN;
-	if (status != STATUS_OK)
-		return resp_reply_failure(call, &err);
-	resp_write_integer(call->out, (int64_t)count.keys);
-	return ANSWER_REPLIED;
-}
-
-enum answer
-resp_run_dbsize(struct resp_call *call)
-{
-	return resp_long_read_run(call, SNAPSHOT_READ, step_dbsize);
 }
 
 /*

@@ -54,9 +54,13 @@ class HeldPoint:
         assert self.is_reached(), "the process exited before %s:\n%s" % (
             self.rule.name.decode(), self.node.log())
 
+    def release(self) -> None:
+        """Lets the process continue until it reaches the point again."""
+        self.rule.release_count += 1
+
     def step(self) -> None:
         """Releases the process, and returns when it is held there again."""
-        self.rule.release_count += 1
+        self.release()
         self.wait()
 
 
