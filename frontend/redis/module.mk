@@ -57,6 +57,7 @@ $(call library,frontend/redis,\
     script_client/script_admission.c script_client/script_gate.c \
     script_client/script_submit.c script_client/script_turns.c \
     script_client/worker_loads.c \
+    script_client/script_reservation.c \
     script_client/script_stats.c script_client/script_system_writes.c \
     script_client/value_builder.c \
     resp_read_ahead.c \

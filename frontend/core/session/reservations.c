@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
+#include "common/command/range_check.h"
 #include "common/command/read.h"
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
@@ -16,8 +17,10 @@
 
 /*
  * A message is a u64 ticket, then a u64 per key. No keys: the reservation ends.
+ * RANGES_MARK and a list of ranges may follow.
  */
 #define CHANNEL MESSAGES_OWN_PREFIX "reservations"
+#define RANGES_MARK UINT64_MAX
 
 #define RENEW_MS (RESERVATION_LEASE_MS / 5)
 
@@ -30,6 +33,7 @@ struct reservation {
 	uint64_t end_ms; /* of its time, or of another worker's lease */
 	uint64_t *keys; /* sorted */
 	size_t count;
+	struct buffer ranges; /* range_list_add() */
 	TAILQ_ENTRY(reservation) link;
 };
 
@@ -69,27 +73,58 @@ reservation_key_add(struct buffer *keys, uint8_t database, struct slice key)
 void
 reservation_keys_add(struct buffer *keys, struct batch_cursor commands)
 {
+	struct range_check check = {0};
 	struct command command;
 	bool group_end;
 
 	while (buffer_size(keys) < RESERVATION_KEYS_MAX * sizeof(uint64_t) &&
 	    batch_cursor_next(&commands, &command, &group_end))
-		if ((command.flags &
+		if (!range_check_decode(&command, &check) &&
+		    (command.flags &
 			(uint32_t)(COMMAND_IF_ABSENT | COMMAND_IF_SEQUENCE)) !=
-		    0)
+			0)
 			u64_append(keys, key_of(&command));
+	if (check.ranges.size == 0)
+		return;
+	u64_append(keys, RANGES_MARK);
+	buffer_append_slice(keys, check.ranges);
+}
+
+/* Consumes the next key. At their end, returns false and leaves the ranges. */
+static bool
+decode_key(struct slice *keys, uint64_t *out)
+{
+	return u64_take(keys, out) && *out != RANGES_MARK;
+}
+
+void
+reservation_keys_widen(struct buffer *keys)
+{
+	struct slice rest = buffer_slice(keys);
+	uint64_t key;
+
+	while (decode_key(&rest, &key))
+		continue;
+	if (rest.size > 0)
+		range_list_add_all(keys);
 }
 
 static bool
-is_reserved(
-    const struct reservations *reservations, uint64_t key, uint64_t ticket)
+is_reserved(const struct reservations *reservations,
+    const struct command *command, uint64_t ticket)
 {
+	uint64_t key = key_of(command);
+	struct written_keys written;
+	bool writes_keys = written_keys_find(command, &written);
 	const struct reservation *one;
 
 	TAILQ_FOREACH(one, &reservations->all, link)
 		if (one->ticket < ticket &&
-		    bsearch(&key, one->keys, one->count, sizeof(key),
-			compare_keys) != NULL)
+		    (bsearch(&key, one->keys, one->count, sizeof(key),
+			 compare_keys) != NULL ||
+			(writes_keys &&
+			    range_list_overlaps(
+				buffer_slice(&one->ranges), &written))))
 			return true;
 	return false;
 }
@@ -103,7 +138,7 @@ reservations_hold(const struct reservations *reservations,
 
 	while (batch_cursor_next(&commands, &command, &group_end))
 		if (!command_is_read(&command) &&
-		    is_reserved(reservations, key_of(&command), ticket))
+		    is_reserved(reservations, &command, ticket))
 			return true;
 	return false;
 }
@@ -133,8 +168,9 @@ note(struct reservations *reservations, uint64_t ticket, struct slice keys)
 		TAILQ_INSERT_TAIL(&reservations->all, one, link);
 	}
 	one->keys = mem_resize(one->keys, keys.size + 1);
-	for (one->count = 0; u64_take(&keys, &one->keys[one->count]);)
+	for (one->count = 0; decode_key(&keys, &one->keys[one->count]);)
 		one->count++;
+	buffer_replace(&one->ranges, keys);
 	qsort(one->keys, one->count, sizeof(*one->keys), compare_keys);
 	one->end_ms =
 	    loop_now_ms(reservations->front->loop) + RESERVATION_LEASE_MS;
@@ -149,6 +185,7 @@ forget(struct reservations *reservations, struct reservation *one)
 {
 	TAILQ_REMOVE(&reservations->all, one, link);
 	mem_free(one->keys);
+	buffer_deinit(&one->ranges);
 	mem_free(one);
 	reservations->front->has_reservations =
 	    !TAILQ_EMPTY(&reservations->all);
@@ -165,6 +202,9 @@ announce(const struct reservations *reservations, const struct reservation *one)
 	u64_append(&text, one->ticket);
 	for (size_t i = 0; i < one->count; i++)
 		u64_append(&text, one->keys[i]);
+	if (buffer_size(&one->ranges) > 0)
+		u64_append(&text, RANGES_MARK);
+	buffer_append_slice(&text, buffer_slice(&one->ranges));
 	message.text = buffer_slice(&text);
 	messages_publish(reservations->front->messages, &message);
 	buffer_deinit(&text);
@@ -202,6 +242,7 @@ reservations_end(struct reservations *reservations, uint64_t ticket)
 	if (one == NULL)
 		return;
 	one->count = 0;
+	buffer_deinit(&one->ranges);
 	announce(reservations, one);
 	forget(reservations, one);
 }

@@ -1,6 +1,6 @@
 /*
- * reservations - short advisory locks on keys, which let a script or an edit
- * (edit_commit.h) commit after it has conflicted with other writers.
+ * reservations - short advisory locks on keys and ranges, which let a script or
+ * an edit (edit_commit.h) commit after it has conflicted with other writers.
  *
  * Correctness does not depend on them: a script's conditions alone ensure that.
  * Writes to a reserved key wait in their frontends, and all other writes
@@ -46,8 +46,14 @@ void reservations_close(struct reservations *reservations);
 void
 reservation_key_add(struct buffer *keys, uint8_t database, struct slice key);
 
-/* Appends the keys on whose versions the commands depend, as hashes. */
+/*
+ * Appends the keys on whose versions the commands depend, as hashes, and then the
+ * ranges of their range check. No key may be added after ranges.
+ */
 void reservation_keys_add(struct buffer *keys, struct batch_cursor commands);
+
+/* If `keys` has any range, extends it to all keys of all databases. */
+void reservation_keys_widen(struct buffer *keys);
 
 /*
  * Reserves such keys for `ms` at most, in place of those that the ticket had.

@@ -9,12 +9,12 @@
 #include "common/loop/loop.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/core/session/reservations.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/store/write_status.h"
 #include "frontend/redis/bulk/staged_value.h"
 #include "frontend/redis/script_client/script_admission.h"
 #include "frontend/redis/script_client/script_gate.h"
+#include "frontend/redis/script_client/script_reservation.h"
 #include "frontend/redis/script_client/script_stats.h"
 #include "frontend/redis/script_client/script_system_writes.h"
 #include "frontend/core/session/staging.h"
@@ -22,31 +22,6 @@
 #include "frontend/redis/script_client/value_builder.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_submit.h"
-
-/*
- * A group of this size reserves its keys after its first conflict: the more it
- * has read, the less likely a plain retry wins against a steady writer. Both
- * numbers are round guesses, not measured; a wrong one costs one more run.
- */
-#define HEAVY_COMMANDS 512U
-#define HEAVY_BYTES (256U << 10U)
-
-/*
- * A script that still conflicts after this many reservations is racing with
- * writers that they do not stop, such as those of a node that the broadcast
- * does not reach. It then stops reserving, so that it no longer delays others.
- * One is not enough, because another node's write may already be in flight.
- * The number itself is a guess.
- */
-#define RESERVATIONS_MAX 4U
-
-/*
- * Keys are reserved for twice the duration of the failed attempt, plus this
- * margin for the barrier and a wait for a worker. Without that end, a node
- * whose storaged hangs would stop the writes of others, since its frontend
- * still renews the lease. The margin is a guess at a short stall.
- */
-#define RESERVED_MS_MIN 300U
 
 /* Scripts that share keys, and their group while it is in flight. */
 struct script_set {
@@ -127,41 +102,6 @@ step_aside(struct script_set *set)
 
 /* Reservations */
 
-/*
- * Returns true if the set should reserve its keys after its next conflict. A
- * light set conflicts twice before that. In a cluster it then tries the leader,
- * which is cheaper, and reserves only if that fails too.
- */
-static bool
-is_to_reserve(const struct script_set *set, const struct batch *commands)
-{
-	const struct script_call *first = TAILQ_FIRST(&set->calls);
-
-	return first->defeats >= (set->commits->front->reads != NULL ? 2 : 1) ||
-	    first->is_slow || commands->command_count >= HEAVY_COMMANDS ||
-	    commands->commands.size >= HEAVY_BYTES;
-}
-
-/*
- * Returns true if the set writes a key under a reservation that is older than
- * those of its own scripts.
- */
-static bool
-is_held(const struct script_set *set, const struct batch *commands)
-{
-	const struct front *front = set->commits->front;
-	const struct script_call *call;
-	uint64_t oldest = TICKET_NONE;
-
-	if (LIKELY(!front->has_reservations))
-		return false;
-	TAILQ_FOREACH(call, &set->calls, link)
-		if (call->ticket < oldest)
-			oldest = call->ticket;
-	return reservations_hold(
-	    front->reservations, batch_cursor_at_start(commands), oldest);
-}
-
 void
 script_commits_resume(struct script_commits *commits)
 {
@@ -221,31 +161,6 @@ send_barrier(struct script_set *set,
 	return true;
 }
 
-/* Reserves the keys for the set's first script. Returns true if it does. */
-static bool
-reserve(struct script_set *set)
-{
-	struct front *front = set->commits->front;
-	struct reservations *reservations = front->reservations;
-	struct script_call *first = TAILQ_FIRST(&set->calls);
-	uint64_t took_ms = loop_now_ms(front->loop) - first->sent_ms;
-
-	/* The keys were collected only if is_to_reserve(). */
-	if (buffer_size(&set->keys) == 0)
-		return false;
-	if (first->reserved == RESERVATIONS_MAX) {
-		reservations_end(reservations, first->ticket);
-		first->ticket = TICKET_NONE;
-		/* The leader holds back all writers, so try it again. */
-		first->stays = false;
-		return false;
-	}
-	first->reserved++;
-	first->ticket = reservations_make(reservations, first->ticket,
-	    buffer_slice(&set->keys), RESERVED_MS_MIN + 2 * took_ms);
-	return true;
-}
-
 /* Results */
 
 /*
@@ -302,7 +217,10 @@ static void
 conclude(struct script_set *set, const struct write_result *result)
 {
 	/* A retry at once would lose to the writes that are in flight. */
-	if (has_lost(result) && reserve(set) && send_barrier(set, on_barrier))
+	if (has_lost(result) &&
+	    script_reservation_make(
+		set->commits->front, TAILQ_FIRST(&set->calls), &set->keys) &&
+	    send_barrier(set, on_barrier))
 		return;
 	if (has_lost(result) || separate(set, result) ||
 	    drop_texts(set, result))
@@ -407,10 +325,15 @@ add_group(struct batch_builder *batch, const void *source)
 	const struct batch *commands = write->commands;
 	struct batch_cursor cursor = batch_cursor_at_start(commands);
 	const struct script_call *call;
+	struct command previous = {0};
 	struct command command;
 	bool group_end;
 
-	while (batch_cursor_next(&cursor, &command, &group_end))
+	for (; batch_cursor_next(&cursor, &command, &group_end);
+	     previous = command) {
+		if (script_reservation_waives(
+			TAILQ_FIRST(&set->calls), &previous, &command))
+			continue;
 		/*
 		 * A worker runs clients' code, so it may write only their data
 		 * and libraries, and flush indexes; never users or settings.
@@ -421,6 +344,7 @@ add_group(struct batch_builder *batch, const void *source)
 			!command_is_on_functions(&command)) ||
 		    !staging_add(set->staging, &command, &cursor, batch))
 			return false;
+	}
 	TAILQ_FOREACH(call, &set->calls, link)
 		if (!script_system_writes_add(call, batch))
 			return false;
@@ -515,7 +439,8 @@ submit(struct script_set *set, struct slice bytes, struct error *err)
 	if (bytes.size > 0 && batch_decode(bytes, &commands, err) != STATUS_OK)
 		return err->code;
 	/* SCRIPT LOAD has no commands, and its text counts towards no quota. */
-	if (is_held(set, &commands))
+	if (script_reservation_holds(
+		set->commits->front, &set->calls, &commands))
 		admission = WRITE_HELD;
 	else if (commands.command_count > 0)
 		admission = script_admission_check(
@@ -525,9 +450,8 @@ submit(struct script_set *set, struct slice bytes, struct error *err)
 		return STATUS_OK;
 	}
 	script_admission_count(&set->calls, batch_cursor_at_start(&commands));
-	if (is_to_reserve(set, &commands))
-		reservation_keys_add(
-		    &set->keys, batch_cursor_at_start(&commands));
+	script_reservation_plan(set->commits->front, TAILQ_FIRST(&set->calls),
+	    &commands, &set->keys);
 	if (!staging_helps(&commands))
 		return submit_commands(set, &commands, err);
 	set->staging =

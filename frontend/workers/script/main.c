@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "common/base/mem_release.h"
+#include "common/base/sync_point.h"
 #include "common/codec/integer.h"
 #include "common/ipc/ipc_server.h"
 #include "common/ipc/script_message.h"
@@ -33,11 +34,15 @@
 #include "frontend/workers/script/script_round.h"
 #include "frontend/workers/script/script_watchdog.h"
 #include "frontend/core/call/tcp_call.h"
+#include "frontend/core/store/exact_counts.h"
 #include "frontend/core/store/pin_timer.h"
 #include "frontend/core/store/tcp_reader.h"
 
 #define TICK_MS 1000
 #define KEEP_BYTES_MAX (1u << 20)
+
+/* The changed keys that a tick looks up for DBSIZE, while scripts may wait. */
+#define COUNTED_CHANGES_MAX 4096u
 
 /* Of a slow script, until its frontend asks. */
 struct late_reply {
@@ -53,6 +58,9 @@ struct script_worker {
 	struct cursor_cache *cursors; /* may be NULL */
 	struct subscription_reader *subscriptions;
 	struct key_reader reader;
+	struct exact_counts *counts;
+	uint64_t scan_count; /* of `counts`, at the last tick */
+	bool has_spared_counts; /* the last tick */
 	struct tcp_server server;
 	struct script_round *round;
 	struct ipc_server *ipc;
@@ -183,6 +191,7 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 	    &scripts->reply);
 	scripts->last_round = round;
 	script_watchdog_stop();
+	sync_point("scripts-ran");
 	lookups_flush_keys(&scripts->lookups);
 	if (scripts->reader.failure == STATUS_UNAVAILABLE) {
 		discard_round(scripts, request);
@@ -221,6 +230,24 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 
 /* The worker */
 
+/*
+ * So many keys may change during a scan that the tick after it would drop the
+ * count. A script that has conflicted would then scan again, while its
+ * reservation holds back the writers. So that tick spares the counts.
+ */
+static void
+maintain_counts(struct script_worker *scripts)
+{
+	uint64_t scan_count = exact_counts_scan_count(scripts->counts);
+
+	scripts->has_spared_counts =
+	    scan_count != scripts->scan_count && !scripts->has_spared_counts;
+	scripts->scan_count = scan_count;
+	if (!scripts->has_spared_counts)
+		(void)exact_counts_maintain(
+		    scripts->counts, COUNTED_CHANGES_MAX);
+}
+
 /* A view that is not current any more keeps its files. */
 static void
 on_tick(void *context)
@@ -233,6 +260,7 @@ on_tick(void *context)
 	usage_reader_refresh(&scripts->usage);
 	lookups_flush_counts(&scripts->lookups);
 	(void)!view_reader_idle_refresh(scripts->view, &ignored);
+	maintain_counts(scripts);
 	loop_timer_start(scripts->tick, TICK_MS);
 }
 
@@ -260,6 +288,8 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	    use_history_open(log, options.runtime_directory, false));
 	store = tcp_reader_store(&scripts->reader);
 	store.lookups = &scripts->lookups;
+	store.exact_counts = scripts->counts =
+	    exact_counts_create(scripts->view);
 	resp_number_set_format(settings_string(settings, "number_format"));
 	scripts->server = (struct tcp_server){
 	    .settings = settings,
@@ -336,6 +366,7 @@ on_close(void *context)
 	script_round_close(scripts->round);
 	subscription_reader_close(scripts->subscriptions);
 	key_reader_deinit(&scripts->reader);
+	exact_counts_close(scripts->counts);
 	write_status_close(scripts->write_status);
 	cursor_cache_close(scripts->cursors);
 	use_history_close(scripts->lookups.history);

@@ -114,6 +114,7 @@ begin_round(struct overlay *overlay, uint64_t now_ms)
 	buffer_clear(&overlay->log, KEEP_BYTES_MAX);
 	overlay->is_log_dropped = false;
 	overlay->script_count = 0;
+	overlay_ranges_reset(overlay);
 	overlay->now_ms = now_ms;
 	overlay->shown_ms = now_ms + (time.shown_ms - time.now_ms);
 	overlay->has_events = read_has_events(&overlay->snapshot);
@@ -149,6 +150,8 @@ overlay_close(struct overlay *overlay)
 	mem_free(overlay->buckets);
 	mem_free(overlay->index.keys);
 	buffer_deinit(&overlay->held_keys);
+	buffer_deinit(&overlay->ranges_read.list);
+	buffer_deinit(&overlay->ranges_read.expiring_key);
 	buffer_deinit(&overlay->log);
 	mem_free(overlay->group_keys);
 	batch_builder_deinit(&overlay->timed_group);

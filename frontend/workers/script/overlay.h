@@ -6,8 +6,9 @@
  * with its WriteBatchWithIndex. Commands are evaluated by the code of
  * `storaged`, but their results go into a hash table that has the last version
  * of each entry. The overlay records the sequence number of each key that is
- * read from the snapshot. A commit is one group of commands that first checks
- * those sequence numbers, so it fails if another client has written such a key.
+ * read from the snapshot, and each range that is scanned. A commit is one group
+ * of commands that first checks both, so it fails if another client has written
+ * such a key, or any key in such a range.
  *
  * Scripts that share a key or a client form a set, and have one commit.
  *

@@ -1,6 +1,6 @@
 /*
- * Encodes the commit of a set of scripts: checks of the keys that it has read,
- * and its writes in one of three ways.
+ * Encodes the commit of a set of scripts: checks of the ranges and keys that it
+ * has read, and its writes in one of three ways.
  *
  *   final values  One command for each key. This is the cheapest way, but works
  *                 only for strings and inline collections, and loses the events
@@ -147,7 +147,8 @@ commit_values(const struct commit *commit, struct error *err)
 
 	if (!commit->has_changes)
 		return STATUS_OK;
-	if (has_ranges && !(add_checks(commit) && add_ranges(commit)))
+	if (!overlay_ranges_add_checks(overlay, commit->set, commit->out) ||
+	    (has_ranges && !(add_checks(commit) && add_ranges(commit))))
 		return refuse_size(err);
 	for (; key != NULL; key = overlay_next_key(overlay, key)) {
 		struct command command = check_of(key);
@@ -397,7 +398,8 @@ commit_commands(struct commit *commit, struct error *err)
 
 	if (has_log && choose_merged_keys(commit, err) != STATUS_OK)
 		return err->code;
-	if (!add_checks(commit) || !add_field_clock(commit) ||
+	if (!overlay_ranges_add_checks(overlay, commit->set, commit->out) ||
+	    !add_checks(commit) || !add_field_clock(commit) ||
 	    !(has_log ? overlay_log_replay(overlay, commit->set,
 			    commit->has_merged_keys, commit->out)
 		      : add_ranges(commit)))

@@ -91,6 +91,16 @@ struct overlay_index {
 	uint32_t run_count;
 };
 
+/* What the scans of a round have read: overlay_ranges.c. */
+struct overlay_ranges {
+	struct snapshot_position snapshot;
+	struct buffer list; /* range_list_add() */
+	/* Of the listed key that expires first; 0: there is no such key. */
+	uint64_t first_deadline_ms;
+	uint8_t expiring_database;
+	struct buffer expiring_key;
+};
+
 struct overlay {
 	size_t budget_bytes; /* OVERLAY_BYTES_MAX, or less by memory.limit */
 	size_t bytes_max; /* the budget, unless the round spills */
@@ -120,6 +130,7 @@ struct overlay {
 	bool has_long_string; /* overlay_can_edit() may succeed */
 	struct command ranges[BATCH_RANGES_MAX]; /* FLUSHDB and FLUSHALL */
 	uint32_t range_count;
+	struct overlay_ranges ranges_read;
 	/* Scripts */
 	uint32_t sets[SCRIPTS_MAX]; /* union-find: the parent of each */
 	uint32_t clients[SCRIPTS_MAX];
@@ -250,6 +261,23 @@ overlay_get(struct overlay *overlay, unsigned database, struct slice name,
 /* Reads a key that overlay_use() has returned. */
 enum status overlay_get_used(struct overlay *overlay, struct overlay_key *key,
     struct tcp_entry *out, bool *found, struct error *err) MUST_CHECK;
+
+/* overlay_ranges.c */
+
+/* Begins a round at the snapshot's position. */
+void overlay_ranges_reset(struct overlay *overlay);
+
+/* Records that the current script depends on which keys the range has. */
+void overlay_ranges_add(
+    struct overlay *overlay, unsigned database, const struct key_range *range);
+
+/* Records a key of the snapshot that a scan has returned. */
+void overlay_ranges_note_key(
+    struct overlay *overlay, unsigned database, const struct tcp_entry *entry);
+
+/* Adds the set's checks of ranges. Returns false if the batch has no room. */
+bool overlay_ranges_add_checks(const struct overlay *overlay, uint32_t set,
+    struct batch_builder *out) MUST_CHECK;
 
 /* overlay_edit.c */
 

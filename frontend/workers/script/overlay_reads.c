@@ -1,7 +1,9 @@
 /* Reads of the overlay: the scripts' own writes first, then the snapshot. */
 #include "common/lsm/record/live_entry.h"
 #include "common/types/large.h"
+#include "frontend/core/store/exact_counts.h"
 #include "frontend/workers/script/overlay_private.h"
+#include "frontend/workers/script/script_watchdog.h"
 
 /* A page of a scan: the snapshot's keys, merged with the written ones. */
 struct page {
@@ -127,8 +129,10 @@ on_snapshot_entry(void *context, const struct tcp_entry *entry)
 	    ? key->is_written
 	    : overlay_is_flushed(page->overlay, page->database, entry->key);
 
-	if (!is_hidden)
-		add_to_page(page, entry);
+	if (is_hidden)
+		return;
+	overlay_ranges_note_key(page->overlay, page->database, entry);
+	add_to_page(page, entry);
 }
 
 static void
@@ -150,9 +154,6 @@ read_page(struct page *page, const struct tcp_range *range,
 	const struct tcp_store *snapshot = &page->overlay->snapshot;
 	struct key_range covered = {range->start, range->end};
 
-	/* Parts need no record, as in get_part(). */
-	if (page->database != ELEMENTS_DATABASE)
-		overlay_join_all(page->overlay);
 	if (snapshot->scan(snapshot->context, range, on_snapshot_entry, page,
 		resume, is_end, err) != STATUS_OK)
 		return err->code;
@@ -160,6 +161,9 @@ read_page(struct page *page, const struct tcp_range *range,
 		covered.start = buffer_slice(resume);
 	else if (!*is_end)
 		covered.end = buffer_slice(resume);
+	/* Parts need no record, as in get_part(). */
+	if (page->database != ELEMENTS_DATABASE)
+		overlay_ranges_add(page->overlay, page->database, &covered);
 	overlay_index_visit(
 	    page->overlay, page->database, &covered, on_written_key, page);
 	return STATUS_OK;
@@ -191,6 +195,56 @@ reads_count(void *context, const struct tcp_range *range,
 		return err->code;
 	count->keys += page.count;
 	return STATUS_OK;
+}
+
+/* The snapshot's count, corrected by the written keys. */
+struct correction {
+	struct overlay *overlay;
+	uint64_t keys;
+	bool has_failed;
+};
+
+static void
+correct_count(void *context, const struct overlay_key *key)
+{
+	struct correction *correction = context;
+	const struct tcp_store *snapshot = &correction->overlay->snapshot;
+	struct tcp_entry entry;
+	struct error ignored;
+	bool found = false;
+
+	correction->has_failed |=
+	    snapshot->get(snapshot->context, key->database, key->name, &entry,
+		&found, &ignored) != STATUS_OK;
+	correction->keys -= found;
+	overlay_encode(correction->overlay, key);
+	correction->keys += read_written(correction->overlay, key, &entry);
+}
+
+static bool
+reads_size(void *context, unsigned database, uint64_t *keys)
+{
+	struct overlay *overlay = context;
+	struct correction correction = {.overlay = overlay};
+	const struct key_range all = {0};
+	struct key_count count;
+	bool has_counted;
+
+	if (overlay->snapshot.exact_counts == NULL || overlay->range_count > 0)
+		return false;
+	/* Otherwise no script could ever count a very large database. */
+	script_watchdog_set_suspended(true);
+	has_counted = exact_counts_update(
+	    overlay->snapshot.exact_counts, database, NULL, &count);
+	script_watchdog_set_suspended(false);
+	if (!has_counted)
+		return false;
+	correction.keys = count.keys;
+	overlay_ranges_add(overlay, database, &all);
+	overlay_index_visit(
+	    overlay, database, &all, correct_count, &correction);
+	*keys = correction.keys;
+	return !correction.has_failed;
 }
 
 static void
@@ -248,6 +302,7 @@ overlay_reads(struct overlay *overlay)
 	    .ask = reads_get,
 	    .scan = reads_scan,
 	    .count = reads_count,
+	    .size = reads_size,
 	    .random_place = reads_random_place,
 	    .estimate = reads_estimate,
 	    .time = reads_time,

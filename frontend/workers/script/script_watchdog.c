@@ -35,11 +35,14 @@ static struct {
 	volatile sig_atomic_t stage;
 	volatile sig_atomic_t is_late;
 	volatile sig_atomic_t is_exempt;
+	volatile sig_atomic_t is_suspended;
 	uint64_t started_ms; /* the first script */
 	uint64_t round_cpu_ms; /* used at the round's first tick; 0 before it */
 	uint64_t begun_ms; /* the one that runs; 0: no tick has seen it */
 	uint64_t tick_cpu_ms; /* used at the last tick */
 	uint64_t charged_ms; /* of CPU time, since it was found to be slow */
+	uint64_t total_cpu_ms; /* at the last tick, with suspensions */
+	uint64_t suspended_ms; /* of that */
 } watchdog;
 
 /* Returns the process's CPU time, which a busy machine does not inflate. */
@@ -52,13 +55,25 @@ cpu_ms(void)
 	return (uint64_t)used.tv_sec * 1000 + (uint64_t)used.tv_nsec / 1000000;
 }
 
+/* Returns the CPU time outside suspensions. Call once for each tick. */
+static uint64_t
+charged_cpu_ms(void)
+{
+	uint64_t total_ms = cpu_ms();
+
+	if (watchdog.is_suspended)
+		watchdog.suspended_ms += total_ms - watchdog.total_cpu_ms;
+	watchdog.total_cpu_ms = total_ms;
+	return total_ms - watchdog.suspended_ms;
+}
+
 /* The code that it interrupts reads nothing of what it changes. */
 static void
 look(void)
 {
 	const struct script_watchdog_options *options = &watchdog.options;
 	uint64_t now_ms = clock_monotonic_ms(&clock_system);
-	uint64_t used_ms = cpu_ms();
+	uint64_t used_ms = charged_cpu_ms();
 
 	watchdog.is_late = now_ms >= watchdog.started_ms + SCRIPT_SLOW_MS;
 	if (watchdog.round_cpu_ms == 0)
@@ -155,6 +170,12 @@ void
 script_watchdog_set_exempt(bool is_exempt)
 {
 	watchdog.is_exempt = is_exempt;
+}
+
+void
+script_watchdog_set_suspended(bool is_suspended)
+{
+	watchdog.is_suspended = is_suspended;
 }
 
 void

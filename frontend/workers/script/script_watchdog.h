@@ -47,4 +47,10 @@ void script_watchdog_end(void);
 /* While a script is exempt, its CPU time does not count towards the limit. */
 void script_watchdog_set_exempt(bool is_exempt);
 
+/*
+ * For work that is certain to end, and whose length depends only on the store.
+ * Its CPU time counts towards no limit, not even that of the round.
+ */
+void script_watchdog_set_suspended(bool is_suspended);
+
 #endif

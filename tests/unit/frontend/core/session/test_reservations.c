@@ -1,5 +1,6 @@
 #include "frontend/core/session/reservations.h"
 
+#include "common/command/range_check.h"
 #include "common/loop/loop.h"
 #include "common/worker/settings.h"
 #include "frontend/core/worker/front.h"
@@ -135,6 +136,67 @@ writes_of_what_was_read_wait(void)
 	fixture_deinit(&fixture);
 }
 
+/* Reserves as a group does that has listed "job:" in database 3. */
+static uint64_t
+reserve_range(struct fixture *fixture, bool is_widened)
+{
+	const struct key_range range = {
+	    slice_of_string("job:"), slice_of_string("job;")};
+	struct batch_builder batch = {0};
+	struct buffer ranges = {0};
+	struct buffer name = {0};
+	struct buffer keys = {0};
+	struct command check;
+	uint64_t ticket;
+
+	range_list_add(&ranges, 3, &range);
+	check = range_check_encode(
+	    &(struct range_check){.ranges = buffer_slice(&ranges)}, &name);
+	CU_ASSERT_TRUE(batch_builder_add(&batch, &check));
+	batch_builder_end_group(&batch);
+	reservation_keys_add(
+	    &keys, batch_builder_since(&batch, &(struct batch_mark){0}));
+	if (is_widened)
+		reservation_keys_widen(&keys);
+	ticket = reservations_make(
+	    fixture->holder.reservations, TICKET_NONE, buffer_slice(&keys), 1);
+	buffer_deinit(&ranges);
+	buffer_deinit(&name);
+	buffer_deinit(&keys);
+	batch_builder_deinit(&batch);
+	return ticket;
+}
+
+static void
+writes_to_a_listed_range_wait(void)
+{
+	struct fixture fixture;
+	const struct front *other = &fixture.other;
+
+	fixture_init(&fixture);
+	for (int is_widened = 0; is_widened < 2; is_widened++) {
+		uint64_t ticket = reserve_range(&fixture, is_widened);
+
+		CU_ASSERT_TRUE(holds(
+		    other, command_of(COMMAND_PUT, 3, "job:1"), TICKET_NONE));
+		CU_ASSERT_TRUE(holds(other,
+		    command_of(COMMAND_DELETE_RANGE, 3, "a"), TICKET_NONE));
+		CU_ASSERT_EQUAL(holds(other, command_of(COMMAND_PUT, 3, "jobs"),
+				    TICKET_NONE),
+		    is_widened);
+		CU_ASSERT_EQUAL(
+		    holds(other, command_of(COMMAND_PUT, 2, "job:1"),
+			TICKET_NONE),
+		    is_widened);
+		CU_ASSERT_FALSE(holds(other,
+		    command_of(COMMAND_PUT, SYSTEM_DATABASE, "job:1"),
+		    TICKET_NONE));
+		reservations_end(fixture.holder.reservations, ticket);
+		CU_ASSERT_FALSE(other->has_reservations);
+	}
+	fixture_deinit(&fixture);
+}
+
 static void
 the_older_ticket_goes_first(void)
 {
@@ -196,6 +258,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(writes_of_what_was_read_wait),
+	    SUITE_CASE(writes_to_a_listed_range_wait),
 	    SUITE_CASE(the_older_ticket_goes_first),
 	    SUITE_CASE(one_that_is_not_renewed_ends),
 	    SUITE_CASE(one_whose_time_is_over_ends),
