@@ -355,6 +355,39 @@ class RespDoor(TransactionDoor):
                              "HINCRBY": "%d" % reply}.get(command[0]), None)
 
 
+class ListingDoor(RespDoor):
+    """Puts by a script that never reads the key, and finds out from a range
+    whether it exists. Only the check of that range makes this atomic."""
+
+    SCRIPT = """
+        local listed = redis.call(unpack(cjson.decode(ARGV[2])))
+        local there = '-'
+        if cjson.encode(listed):find('"' .. KEYS[1] .. '"', 1, true) then
+            there = '+'
+        end
+        if ARGV[1] ~= '' and ARGV[1] ~= there then
+            return false
+        end
+        redis.call('SET', KEYS[1], unpack(ARGV, 3))
+        return there
+    """
+
+    def write(self, key, write):
+        wanted = {None: "", "absent": "-", "present": "+"}.get(write.condition)
+        if len(keys_of(key)) > 1 or has_elements(key) or \
+                write.action != "put" or wanted is None:
+            return super().write(key, write)
+        name = key.decode()
+        listings = (["KEYS", name[:-1] + "*"], ["KV.LIST", name],
+                    ["SCAN", "0", "MATCH", name, "COUNT", "100"])
+        there = self.ask([
+            "EVAL", self.SCRIPT, 1, key, wanted,
+            json.dumps(listings[write.value[-1] % len(listings)]), write.value,
+            *(["PX", write.ttl] if write.ttl else [])])
+        return UNMET if there is None else \
+            Answer(True, there.decode(), write.value.decode())
+
+
 class SharedDoor(RespDoor):
     """Sends each read between two writes, as on a connection that a whole
     application shares."""
@@ -463,4 +496,5 @@ class HttpDoor:
 
 # Each with the role of the worker behind it.
 DOORS = ((BinaryDoor, "tcp"), (RespDoor, "tcp"), (HttpDoor, "http"),
-         (TransactionDoor, "tcp"), (ScriptDoor, "tcp"), (SharedDoor, "tcp"))
+         (TransactionDoor, "tcp"), (ScriptDoor, "tcp"), (SharedDoor, "tcp"),
+         (ListingDoor, "tcp"))

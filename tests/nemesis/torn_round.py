@@ -29,7 +29,7 @@ from nemesis.torn_cluster import TornCluster
 from nemesis.workload import Workload
 
 JUDGE = os.path.join(BUILD, "tests", "linear", "check_history")
-CLIENTS = 12
+CLIENTS = 14
 DONE_PER_SECOND_MIN = 20
 QUIET_S = (0.3, 1.5)  # before a fault
 FAULT_S = (0.5, 3)
