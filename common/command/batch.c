@@ -6,7 +6,7 @@
 #include "common/codec/integer.h"
 #include "common/command/batch_format.h"
 #include "common/command/key_space.h"
-#include "common/command/range_check.h"
+#include "common/command/system_keys.h"
 
 /* Memory that a builder keeps between batches. */
 #define BUILDER_KEEP_BYTES_MAX (4u << 20)
@@ -264,7 +264,10 @@ count_command(struct batch *batch, const struct command *command)
 		batch->prefixed_count++;
 		/* Whether it has a place must be found out. */
 		batch->reads |= command->key.size > DATABASE_KEY_BYTES_MAX;
-		batch->has_range_check |= range_check_matches(command);
+		batch->has_range_check |=
+		    command->database == SYSTEM_DATABASE &&
+		    slice_starts_with(
+			command->key, slice_of_string(RANGE_CHECK_KEY_PREFIX));
 	}
 }
 

@@ -3,9 +3,9 @@
  * decides range checks (range_check.h).
  *
  * The sink is `storaged` on a standalone node, and the leader's replicator in a
- * cluster. It passes every batch in the order of its log. The verdict is written
- * into the batch, so replicas and replays need no history. Any command that may
- * write a key counts, even if its own condition then fails.
+ * cluster. It passes every batch in the order of its log. The verdict is
+ * written into the batch, so replicas and replays need no history. Any command
+ * that may write a key counts, even if its own condition then fails.
  *
  * Keys are recorded only from a range check on, until the history has filled
  * twice without another one. So other workloads pay nothing.

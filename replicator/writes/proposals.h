@@ -57,8 +57,8 @@ bool proposals_may_begin(struct proposals *proposals);
 struct proposal *proposals_begin(struct proposals *proposals);
 
 /*
- * Adds a batch to the newest proposal, and decides its range checks there. False,
- * and nothing is done, if it has enough, or no room.
+ * Adds a batch to the newest proposal, and decides its range checks there.
+ * False, and nothing is done, if it has enough, or no room.
  */
 bool proposal_add(
     struct proposal *proposal, struct slice batch, bool has_range_check);

@@ -2,7 +2,7 @@
  * memtable_changes - finds the keys that a memtable has got since a sequence.
  *
  * Failure  STATUS_CORRUPT where the bytes are malformed.
- * Limits   Takes a few nanoseconds for each key of the memtable, changed or not.
+ * Limits   Takes a few nanoseconds for each of its keys, changed or not.
  */
 #ifndef COMMON_LSM_MEMTABLE_MEMTABLE_CHANGES_H
 #define COMMON_LSM_MEMTABLE_MEMTABLE_CHANGES_H
@@ -27,7 +27,7 @@ enum status memtable_changes_visit(const struct memtable_reader *reader,
     uint64_t since, uint64_t sequence_max, memtable_on_change *on_change,
     void *context, struct error *err) MUST_CHECK;
 
-/* Returns the number of the memtable that took the next writes; 0: not known. */
+/* Returns the number of the next memtable, or 0 if that is not known. */
 uint64_t memtable_changes_successor(const struct memtable_reader *reader);
 
 #endif

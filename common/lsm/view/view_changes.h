@@ -18,8 +18,8 @@ struct view_reader;
  * later state, which may be a tombstone. The range must not include parts.
  * on_change() may read through both readers.
  *
- * Returns STATUS_NOT_FOUND, before any visit, if the changes cannot be listed: a
- * memtable is in neither view, or a range deletion overlaps the range.
+ * Returns STATUS_NOT_FOUND, before any visit, if the changes cannot be listed:
+ * a memtable is in neither view, or a range deletion overlaps the range.
  */
 enum status view_changes_visit(const struct view_reader *earlier,
     const struct view_reader *later, const struct key_range *range,

@@ -47,8 +47,8 @@ void
 reservation_key_add(struct buffer *keys, uint8_t database, struct slice key);
 
 /*
- * Appends the keys on whose versions the commands depend, as hashes, and then the
- * ranges of their range check. No key may be added after ranges.
+ * Appends the keys on whose versions the commands depend, as hashes, and then
+ * the ranges of their range check. No key may be added after ranges.
  */
 void reservation_keys_add(struct buffer *keys, struct batch_cursor commands);
 

@@ -82,7 +82,7 @@ exact_counts_close(struct exact_counts *counts)
 
 /* Keys and time */
 
-/* Returns the time from which the key is absent: a hash ends with its fields. */
+/* Returns when the key expires. A hash does so with its last field. */
 static uint64_t
 expiry_of(const struct entry *entry)
 {
@@ -124,7 +124,7 @@ count_entry(struct exact_count *count, const struct entry *entry, int sign)
 	slot->expiring += (uint32_t)expiring;
 }
 
-/* Subtracts the keys that expire until `now_ms`, which precedes the wheel's end. */
+/* Subtracts the keys that expire until `now_ms`, before the wheel's end. */
 static void
 advance_wheel(struct exact_count *count, uint64_t now_ms)
 {
@@ -155,7 +155,7 @@ result_of(const struct exact_count *count)
 	    .has_field_deadlines = count->has_field_deadlines};
 }
 
-/* The state is never asked for parts, so it need not keep them from recycling. */
+/* No part is read from the state, so it need not prevent their recycling. */
 static void
 keep_state(struct exact_count *count, struct view_reader *reader)
 {

@@ -2,14 +2,14 @@
  * exact_counts - the exact number of keys of each database, for DBSIZE.
  *
  * A write does not know whether it adds a key, and finding out would slow down
- * every SET. So the first count scans the database. It then keeps the state that
- * it has counted, and the next count looks up only the keys that were written
- * since (common/lsm/view/view_changes.h). A timing wheel subtracts the keys that
- * have expired.
+ * every SET. So the first count scans the database. It then keeps the state
+ * that it has counted, and the next count looks up only the keys that were
+ * written since (common/lsm/view/view_changes.h). A timing wheel subtracts the
+ * keys that have expired.
  *
- * The database is scanned again after a range deletion, a change of the slots or
- * a restart of `storaged`, if a whole memtable was missed, and when a key expires
- * that was beyond the wheel.
+ * The database is scanned again after a range deletion, a change of the slots
+ * or a restart of `storaged`, if a whole memtable was missed, and when a key
+ * expires that was beyond the wheel.
  *
  * Ownership  A count keeps the files of its state. So the owner calls
  *            exact_counts_maintain() about once a second.
@@ -46,10 +46,10 @@ bool exact_counts_update(struct exact_counts *counts, unsigned database,
     const atomic_bool *stop, struct key_count *out) MUST_CHECK;
 
 /*
- * Moves the counts to the reader's state, but never scans. A count is dropped if
- * that takes over `changes_max` lookups, if such lookups have cost as much as a
- * scan since its last use, or if it has been unused for ten minutes. Returns
- * false if no count is left.
+ * Moves the counts to the reader's state, but never scans. A count is dropped
+ * if that takes over `changes_max` lookups, if such lookups have cost as much
+ * as a scan since its last use, or if it has been unused for ten minutes.
+ * Returns false if no count is left.
  */
 bool exact_counts_maintain(struct exact_counts *counts, uint64_t changes_max);
 

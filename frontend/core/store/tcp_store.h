@@ -93,8 +93,8 @@ struct tcp_store {
 	    struct error *err);
 
 	/*
-	 * Counts a whole database at once, if that is faster than count(). Otherwise
-	 * returns false, or is NULL.
+	 * Counts a whole database at once, if that is faster than count().
+	 * Otherwise returns false, or is NULL.
 	 */
 	bool (*size)(void *context, unsigned database, uint64_t *keys);
 
@@ -121,7 +121,7 @@ struct tcp_store {
 	/* As view_reader_features(). NULL in a store that records none. */
 	uint32_t (*features)(void *context);
 
-	/* For a range check. NULL in a store that is not a snapshot of a log. */
+	/* For a range check. NULL if the store is not a snapshot of a log. */
 	struct snapshot_position (*position)(void *context);
 
 	/* Recent key counts of this store; NULL: none are kept. */

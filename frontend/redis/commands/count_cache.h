@@ -45,15 +45,15 @@ void count_cache_add(struct count_cache *cache, unsigned database,
     const struct store_version *version, const struct key_count *count,
     bool is_exact);
 
-/* Keeps an exact count, which expiry lowers by at most 1/64 before `stale_ms`. */
+/* Keeps an exact count. Until `stale_ms`, expiry lowers it by at most 1/64. */
 void count_cache_add_exact(struct count_cache *cache, unsigned database,
     const struct store_version *version, const struct key_count *count,
     uint64_t stale_ms);
 
 /*
  * Returns true if writes have changed the kept count by at most 1/64. So has
- * expiry, or the count is at most 0.1 s old. *is_exact: the count was exact, and
- * cannot have changed.
+ * expiry, or the count is at most 0.1 s old. *is_exact: the count was exact,
+ * and cannot have changed.
  */
 bool count_cache_find(const struct count_cache *cache, unsigned database,
     const struct store_version *now, struct key_count *out, bool *is_exact);

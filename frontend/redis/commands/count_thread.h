@@ -1,6 +1,6 @@
 /*
- * count_thread - counts large databases for the DBSIZE calls of one worker, on a
- * thread of its own, so that no other client waits.
+ * count_thread - counts large databases for the DBSIZE calls of one worker, on
+ * a thread of its own, so that no other client waits.
  *
  * A round counts one database (frontend/core/store/exact_counts.h). It answers
  * all calls that were waiting when it began, so its state is never older than a

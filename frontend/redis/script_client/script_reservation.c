@@ -31,8 +31,8 @@
 #define RESERVED_MS_MIN 300U
 
 /*
- * A light set conflicts twice before it reserves. In a cluster it then tries the
- * leader, which is cheaper, and reserves only if that fails too.
+ * A light set conflicts twice before it reserves. In a cluster it then tries
+ * the leader, which is cheaper, and reserves only if that fails too.
  */
 void
 script_reservation_plan(const struct front *front,

@@ -1,6 +1,6 @@
 /*
- * script_reservation - when a set of scripts reserves the keys and ranges that it
- * has read (frontend/core/session/reservations.h), and for how long. The
+ * script_reservation - when a set of scripts reserves the keys and ranges that
+ * it has read (frontend/core/session/reservations.h), and for how long. The
  * reservation belongs to the set's first script.
  *
  * Private to script_commit.c.
@@ -13,7 +13,7 @@
 
 struct front;
 
-/* Appends what the set is to reserve if these commands conflict, if anything. */
+/* Appends what the set is to reserve, if anything, should it conflict. */
 void script_reservation_plan(const struct front *front,
     const struct script_call *first, const struct batch *commands,
     struct buffer *keys);
