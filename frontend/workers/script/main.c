@@ -231,7 +231,7 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 /* The worker */
 
 /*
- * So many keys may change during a scan that the tick after it would drop the
+ * A long scan leaves more changes than a tick looks up, which would drop the
  * count. A script that has conflicted would then scan again, while its
  * reservation holds back the writers. So that tick spares the counts.
  */

@@ -91,7 +91,7 @@ struct overlay_index {
 	uint32_t run_count;
 };
 
-/* What the scans of a round have read: overlay_ranges.c. */
+/* The ranges that a round has scanned: overlay_ranges.c. */
 struct overlay_ranges {
 	struct snapshot_position snapshot;
 	struct buffer list; /* range_list_add() */
