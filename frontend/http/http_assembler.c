@@ -187,11 +187,20 @@ on_url(http_parser *parser, const char *at, size_t size)
 		(const uint8_t *)(text), sizeof(text) - 1 \
 	}
 
+/* Covers If-Unmodified-Since, WebDAV's If, and a misspelled If-Match. */
+static bool
+is_condition(struct slice name)
+{
+	return name.size >= 2 && (name.data[0] | 0x20) == 'i' &&
+	    (name.data[1] | 0x20) == 'f' &&
+	    (name.size == 2 || name.data[2] == '-' || name.data[2] == '_');
+}
+
 /* Which field it is, by its name. */
 static enum http_field
 field_of(struct slice name)
 {
-	static const struct slice names[HTTP_FIELD_COUNT] = {
+	static const struct slice names[HTTP_FIELD_OTHER_CONDITION] = {
 	    [HTTP_FIELD_HOST] = NAME("host"),
 	    [HTTP_FIELD_ORIGIN] = NAME("origin"),
 	    [HTTP_FIELD_SEC_FETCH_SITE] = NAME("sec-fetch-site"),
@@ -208,12 +217,13 @@ field_of(struct slice name)
 	    [HTTP_FIELD_UPSTASH_ENCODING] = NAME("upstash-encoding"),
 	};
 
-	for (unsigned i = 0; i < HTTP_FIELD_COUNT; i++)
+	for (unsigned i = 0; i < HTTP_FIELD_OTHER_CONDITION; i++)
 		if (name.size == names[i].size &&
 		    strncasecmp((const char *)name.data,
 			(const char *)names[i].data, name.size) == 0)
 			return (enum http_field)i;
-	return HTTP_FIELD_OTHER;
+	return is_condition(name) ? HTTP_FIELD_OTHER_CONDITION
+				  : HTTP_FIELD_OTHER;
 }
 
 /* The parser does not look at the first byte of a value. */
@@ -261,14 +271,16 @@ field_end(struct http_assembler *assembler)
 		return true;
 	if ((assembler->seen & 1u << field) != 0) {
 		/* A list may be cut in two; one half is enough of a wish. */
-		if (field == HTTP_FIELD_ACCEPT)
+		if (field == HTTP_FIELD_ACCEPT ||
+		    field == HTTP_FIELD_OTHER_CONDITION)
 			return true;
 		return http_problem_set(problem, 400,
 		    "duplicate header field %.*s", (int)text.size,
 		    (const char *)text.data);
 	}
 	assembler->seen |= 1u << field;
-	assembler->fields[field] = value;
+	assembler->fields[field] =
+	    field == HTTP_FIELD_OTHER_CONDITION ? name : value;
 	return true;
 }
 

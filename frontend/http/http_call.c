@@ -14,6 +14,7 @@
 #include "frontend/http/http_list.h"
 #include "frontend/http/http_pending.h"
 #include "frontend/http/http_redirect.h"
+#include "frontend/http/http_route_table.h"
 #include "frontend/http/http_staged.h"
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_trace.h"
@@ -532,7 +533,8 @@ run_local(struct http_call *call, struct request *request)
 	    "\"console\":\"-/\"}\n";
 
 	if (call->http->verb == HTTP_VERB_OPTIONS)
-		http_reply_options(&call->reply, http_call_methods(call));
+		http_reply_options(
+		    &call->reply, http_route_table_methods(&call->target));
 	else if (call->target.resource == HTTP_RESOURCE_ROOT)
 		http_reply_body(&call->reply, slice_of_string(root));
 	else if (call->target.resource == HTTP_RESOURCE_OPENAPI)

@@ -86,9 +86,6 @@ http_call_is_bridged(const struct http_call *call)
 	    call->http->verb != HTTP_VERB_OPTIONS;
 }
 
-/* Returns the methods of the call's target, for the header Allow. */
-const char *http_call_methods(const struct http_call *call);
-
 /*
  * Runs one that was found. ANSWER_DENIED, without a response, means that a
  * value has failed the call's type filter.

@@ -9,25 +9,11 @@
 #include "frontend/http/http_edit.h"
 #include "frontend/http/http_list.h"
 #include "frontend/http/http_page.h"
+#include "frontend/http/http_route_table.h"
 #include "frontend/http/http_sweep.h"
 #include "frontend/http/http_trace.h"
 #include "frontend/http/http_value.h"
 #include "frontend/http/http_watch.h"
-
-/* Beside OPTIONS, which all targets have. */
-static const char *const methods[HTTP_RESOURCE_COUNT] = {
-    [HTTP_RESOURCE_KEY] = "GET, HEAD, PUT, DELETE, PATCH",
-    [HTTP_RESOURCE_KEYS] = "GET, HEAD, DELETE",
-    [HTTP_RESOURCE_BATCH] = "POST",
-    [HTTP_RESOURCE_WATCH] = "GET",
-    [HTTP_RESOURCE_OPENAPI] = "GET, HEAD",
-    [HTTP_RESOURCE_ROOT] = "GET, HEAD",
-    [HTTP_RESOURCE_TRACE] = "GET",
-    [HTTP_RESOURCE_CONSOLE] = "GET, HEAD",
-    [HTTP_RESOURCE_BROWSE] = "GET, HEAD",
-    [HTTP_RESOURCE_EDIT] = "POST",
-    [HTTP_RESOURCE_BRIDGED] = "POST",
-};
 
 static bool
 is_query(const struct http_target *target)
@@ -36,24 +22,10 @@ is_query(const struct http_target *target)
 	    http_page_route_of(target->key) == HTTP_PAGE_QUERY;
 }
 
-const char *
-http_call_methods(const struct http_call *call)
-{
-	const struct http_target *target = &call->target;
-
-	if (target->resource == HTTP_RESOURCE_BRIDGED &&
-	    target->route == HTTP_BRIDGED_INDEX)
-		return "GET, HEAD, PUT, DELETE";
-	if (target->resource == HTTP_RESOURCE_BRIDGED &&
-	    target->route == HTTP_BRIDGED_STATUS)
-		return "GET, HEAD";
-	return is_query(target) ? "GET, HEAD, POST" : methods[target->resource];
-}
-
 static bool
 refuse_method(struct http_call *call)
 {
-	const char *allow = http_call_methods(call);
+	const char *allow = http_route_table_methods(&call->target);
 
 	http_problem_set(&call->problem, 405,
 	    "the allowed methods for this target are %s", allow);
@@ -262,19 +234,6 @@ find_key(struct http_call *call, struct request *request)
 	return find_write(call);
 }
 
-/* Keys that begin alike have no entity tag in common. */
-static bool
-check_unconditional(struct http_call *call)
-{
-	struct command command = {.op = COMMAND_DELETE};
-
-	if (!http_conditions_take(call->http, &command, &call->problem))
-		return false;
-	return command.flags == 0 ||
-	    http_problem_set_field(&call->problem, 400, "If-Match",
-		"a condition applies to one key, not to a prefix");
-}
-
 /* First it is found out what there is, of all that was acknowledged. */
 static bool
 find_sweep(struct http_call *call, struct request *request)
@@ -285,8 +244,7 @@ find_sweep(struct http_call *call, struct request *request)
 	if (request->is_long)
 		return true;
 	http_sweep_close(call->sweep);
-	call->sweep =
-	    check_origin(call) && check_body(call) && check_unconditional(call)
+	call->sweep = check_origin(call) && check_body(call)
 	    ? http_sweep_create(
 		  &call->target, &call->tools->scratch, &call->problem)
 	    : NULL;
@@ -405,8 +363,8 @@ find_root(struct http_call *call, struct request *request)
 	return find_keys(call, request);
 }
 
-bool
-http_call_find(struct http_call *call, struct request *request)
+static bool
+find_route(struct http_call *call, struct request *request)
 {
 	struct http_tools *tools = call->tools;
 	struct slice target = call->http->target;
@@ -449,4 +407,13 @@ http_call_find(struct http_call *call, struct request *request)
 	default:
 		return find_local(call, request);
 	}
+}
+
+bool
+http_call_find(struct http_call *call, struct request *request)
+{
+	return find_route(call, request) &&
+	    (LIKELY(!http_route_table_has_condition(call->http)) ||
+		http_route_table_accepts_conditions(
+		    &call->target, call->http, &call->problem));
 }

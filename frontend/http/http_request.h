@@ -37,6 +37,8 @@ enum http_field {
 	HTTP_FIELD_TRANSFER_ENCODING,
 	HTTP_FIELD_LAST_EVENT_ID,
 	HTTP_FIELD_UPSTASH_ENCODING,
+	/* Holds the name of a conditional header that the node cannot check. */
+	HTTP_FIELD_OTHER_CONDITION,
 	HTTP_FIELD_COUNT,
 	HTTP_FIELD_OTHER = HTTP_FIELD_COUNT,
 };

@@ -4,7 +4,7 @@ $(call library,frontend/http,http_access.c http_assembler.c http_batch.c http_ca
     http_consistency.c http_console.c http_date.c http_describe.c http_edit.c http_edit_body.c\
     http_hosts.c http_json.c http_list.c http_pending.c http_problem.c http_protocol.c http_put.c http_reply.c\
     http_request.c http_redirect.c http_route.c http_shards.c http_sweep.c http_target.c http_trace.c http_ttl.c http_value.c http_watch.c openapi.c\
-    http_collection.c http_staged.c http_write_body.c,\
+    http_collection.c http_route_table.c http_staged.c http_write_body.c,\
     common/base common/codec common/os common/command common/shard common/lsm/record\
     common/lsm/view common/metrics common/loop common/net frontend/write_client\
     frontend/access frontend/core frontend/protocol,-lhttp_parser -ljansson)

@@ -17,16 +17,7 @@ run_route(struct http_call *call, struct request *request)
 	    [HTTP_BRIDGED_QUERY] = &query_route,
 	    [HTTP_BRIDGED_STATUS] = &status_route,
 	};
-	const struct slice *fields = call->http->fields;
 
-	/* Only a key has an entity tag. */
-	if (call->target.route != HTTP_BRIDGED_DOCUMENT &&
-	    (fields[HTTP_FIELD_IF_MATCH].data != NULL ||
-		fields[HTTP_FIELD_IF_NONE_MATCH].data != NULL)) {
-		http_problem_set(&call->problem, 400,
-		    "If-Match and If-None-Match apply only to a key");
-		return http_call_refuse(call, request);
-	}
 	return bridged_call_run(routes[call->target.route], call, request);
 }
 
