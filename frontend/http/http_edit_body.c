@@ -1,7 +1,7 @@
 #include "frontend/http/http_edit_body.h"
 
 #include "common/codec/append.h"
-#include "common/codec/real.h"
+#include "common/types/json/element_json.h"
 #include "common/types/json/stream_groups_json.h"
 #include "common/types/stream_groups.h"
 #include "frontend/http/http_json.h"
@@ -75,7 +75,7 @@ parse_scored_member(struct parser *parser, const json_t *json, bool needs_score,
     struct edited_element *out)
 {
 	const json_t *score = json_object_get(json, "score");
-	double number = json_number_value(score);
+	double number = 0;
 	uint8_t bytes[SCORE_BYTES];
 
 	if (!http_json_check_names(json, NAMES("member", "member_b64", "score"),
@@ -83,9 +83,7 @@ parse_scored_member(struct parser *parser, const json_t *json, bool needs_score,
 	    !parse_bytes(parser, json, "member", "member_b64", &out->member))
 		return false;
 	out->has_value = needs_score || score != NULL;
-	if (out->has_value && !json_is_number(score) &&
-	    !(json_is_string(score) &&
-		real_parse(http_json_text(score), &number)))
+	if (out->has_value && !element_json_score(score, &number))
 		return http_problem_set_field(parser->problem, 400, "score",
 		    "score must be a number, inf or -inf");
 	score_store(bytes, number);

@@ -88,6 +88,7 @@ http_value_take(const struct body_item *item, struct arena *arena,
 {
 	const json_t *object = item->object;
 	const struct json_member *collection = NULL;
+	const struct json_member *extra = NULL;
 	const char *found = NULL;
 
 	for (size_t i = 0; i < HTTP_VALUE_NAME_COUNT; i++) {
@@ -96,8 +97,10 @@ http_value_take(const struct body_item *item, struct arena *arena,
 		if (json_object_get(object, names[i]) == NULL)
 			continue;
 		member = elements_json_find(slice_of_string(names[i]));
-		if (member != NULL && member->is_extra)
+		if (member != NULL && member->is_extra) {
+			extra = member;
 			continue;
+		}
 		if (found != NULL)
 			return http_problem_set_field(problem, 400, found,
 			    "%s and %s are mutually exclusive", found,
@@ -108,6 +111,10 @@ http_value_take(const struct body_item *item, struct arena *arena,
 	if (collection != NULL)
 		return collection_take(
 		    item, collection, arena, command, parts, problem);
+	if (extra != NULL)
+		return http_problem_set_field(problem, 400, extra->name,
+		    "%s applies only to a %s", extra->name,
+		    value_type_name(extra->type));
 	if (json_object_get(object, HTTP_DOCUMENT_NAME) != NULL)
 		return document_take(body_item_text(item, HTTP_DOCUMENT_NAME),
 		    arena, command, problem);

@@ -108,6 +108,7 @@ http_write_body_load(struct slice text, bool is_batch, size_t values_max,
     struct http_write_body *out, struct http_problem *problem)
 {
 	struct cutter cutter = {.body = out, .cuts_max = values_max};
+	struct buffer quoted = {0};
 	struct buffer rest = {0};
 	struct slice parsed = text = http_json_unmarked(text);
 
@@ -121,7 +122,10 @@ http_write_body_load(struct slice text, bool is_batch, size_t values_max,
 	    http_json_count_values(parsed) > values_max;
 	if (cutter.cuts_collections)
 		parsed = cut_values(&cutter, text, is_batch, &rest);
+	else
+		parsed = elements_json_quote_numbers(parsed, NULL, &quoted);
 	out->root = http_json_load(parsed, values_max, problem);
+	buffer_deinit(&quoted);
 	buffer_deinit(&rest);
 	if (out->root == NULL)
 		http_write_body_deinit(out);

@@ -4,7 +4,7 @@
  *
  * jansson changes how numbers are written, so the text of a document is cut out
  * first. So are the collections of a body that has too many values for it.
- * Each is replaced by null.
+ * Each is replaced by null. The numbers of other collections are put in quotes.
  *
  * Ownership  The cut texts are borrowed from the body.
  */

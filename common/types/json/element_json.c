@@ -1,6 +1,7 @@
 #include "common/types/json/element_json.h"
 
-#include <stdio.h>
+#include <ctype.h>
+#include <math.h>
 #include <string.h>
 
 #include "common/codec/base64.h"
@@ -42,8 +43,7 @@ element_json_string(const json_t *string)
 }
 
 bool
-element_json_scalar(
-    const json_t *json, char number[JSON_NUMBER_BYTES_MAX], struct slice *out)
+element_json_scalar(const json_t *json, struct slice *out)
 {
 	switch (json_typeof(json)) {
 	case JSON_STRING:
@@ -53,18 +53,23 @@ element_json_scalar(
 	case JSON_FALSE:
 		*out = slice_of_string(json_is_true(json) ? "true" : "false");
 		return true;
-	case JSON_INTEGER:
-		snprintf(number, JSON_NUMBER_BYTES_MAX, "%" JSON_INTEGER_FORMAT,
-		    json_integer_value(json));
-		*out = slice_of_string(number);
-		return true;
-	case JSON_REAL:
-		*out = slice_of(
-		    number, real_format(json_real_value(json), number));
-		return true;
 	default:
 		return false;
 	}
+}
+
+bool
+element_json_score(const json_t *json, double *out)
+{
+	struct slice text = element_json_string(json);
+
+	if (json_is_number(json)) {
+		*out = json_number_value(json);
+		return true;
+	}
+	/* A number such as 1e999 must not be stored as infinity. */
+	return json_is_string(json) && real_parse(text, out) &&
+	    (!isinf(*out) || !isdigit(text.data[text.size - 1]));
 }
 
 bool
@@ -105,7 +110,6 @@ enum status
 element_json_read_array(const json_t *array, const struct array_words *words,
     bool is_b64, struct buffer *mutation, struct error *err)
 {
-	char number[JSON_NUMBER_BYTES_MAX];
 	struct slice text;
 
 	if (!json_is_array(array))
@@ -120,7 +124,7 @@ element_json_read_array(const json_t *array, const struct array_words *words,
 	for (size_t i = 0; i < json_array_size(array); i++) {
 		const json_t *member = json_array_get(array, i);
 
-		if (!element_json_scalar(member, number, &text))
+		if (!element_json_scalar(member, &text))
 			return error_set(err, STATUS_INVALID,
 			    "%s %zu of the %s is not a string", words->one, i,
 			    words->whole);

@@ -14,7 +14,6 @@
 #include "common/base/status.h"
 #include "common/types/packed.h"
 
-#define JSON_NUMBER_BYTES_MAX 32
 /* The printf precision of a name in an error message. */
 #define JSON_NAME_COLUMNS "40"
 
@@ -27,11 +26,13 @@ void element_json_append_string(
 struct slice element_json_string(const json_t *string);
 
 /*
- * Converts a string, a number or a boolean to bytes, which may be in `number`.
- * Returns false for other JSON values.
+ * Converts a string or a boolean to bytes. Returns false for other JSON values,
+ * also for a number, whose text is lost: see elements_json_quote_numbers().
  */
-bool element_json_scalar(
-    const json_t *json, char number[JSON_NUMBER_BYTES_MAX], struct slice *out);
+bool element_json_scalar(const json_t *json, struct slice *out);
+
+/* Converts a number, or a string that has a number, "inf" or "-inf". */
+bool element_json_score(const json_t *json, double *out);
 
 /* Appends an element to a mutation. Returns false if base64 is invalid. */
 bool element_json_add(struct buffer *mutation, struct slice member,

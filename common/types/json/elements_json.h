@@ -2,7 +2,8 @@
  * elements_json - reads a collection from the JSON form of value_json.h.
  *
  * A number or a boolean is accepted as a string, because many programs write
- * field values that way. A number is converted to its shortest exact form.
+ * field values that way. A number keeps its text. jansson would not, so its
+ * input must pass through elements_json_quote_numbers().
  */
 #ifndef COMMON_TYPES_JSON_ELEMENTS_JSON_H
 #define COMMON_TYPES_JSON_ELEMENTS_JSON_H
@@ -44,6 +45,22 @@ extern const struct json_member elements_json_members[];
 
 /* Finds a member by its name, in any case. Returns NULL if there is none. */
 const struct json_member *elements_json_find(struct slice name);
+
+/*
+ * Puts quotes around the numbers that collections store as strings. `text` is
+ * the value of `member`, or with NULL any JSON that has such members. Returns
+ * `text` if nothing changes, and otherwise the content of `memory`, which must
+ * be empty. Invalid JSON stays invalid.
+ */
+struct slice elements_json_quote_numbers(
+    struct slice text, const struct json_member *member, struct buffer *memory);
+
+/*
+ * Parses the value of `member` for one of the next two functions. The caller
+ * frees the result with json_decref(). Returns NULL for invalid JSON.
+ */
+json_t *elements_json_parse(
+    struct slice text, const struct json_member *member, struct error *err);
 
 /*
  * Appends the mutation that replaces a value by these elements. With `is_b64`

@@ -33,7 +33,6 @@ append_field(struct buffer *out, const struct element *field, bool is_text)
 static enum status
 read_hash(json_t *hash, bool is_b64, struct buffer *mutation, struct error *err)
 {
-	char number[JSON_NUMBER_BYTES_MAX];
 	struct slice text;
 	const char *name;
 	json_t *value;
@@ -48,7 +47,12 @@ read_hash(json_t *hash, bool is_b64, struct buffer *mutation, struct error *err)
 		    "delete the key instead");
 	json_object_foreach(hash, name, value)
 	{
-		if (!element_json_scalar(value, number, &text))
+		if (json_is_number(value))
+			return error_set(err, STATUS_INVALID,
+			    "the field %." JSON_NAME_COLUMNS
+			    "s is a number, not a string: put it in quotes",
+			    name);
+		if (!element_json_scalar(value, &text))
 			return error_set(err, STATUS_INVALID,
 			    "the field %." JSON_NAME_COLUMNS "s is %s", name,
 			    json_is_null(value)
@@ -161,7 +165,7 @@ read_deadlines(const json_t *deadlines, bool is_b64, struct buffer *mutation,
 	return is_valid
 	    ? STATUS_OK
 	    : error_set(err, STATUS_INVALID,
-		  HASH_JSON_DEADLINES " must follow a hash, and map some of "
+		  HASH_JSON_DEADLINES " must accompany a hash, and map some of "
 				      "its fields to milliseconds since 1970");
 }
 

@@ -16,23 +16,17 @@ json_parts_deinit(struct json_parts *parts)
 
 /* Parses items, between the brackets of the value that they belong to. */
 static json_t *
-parse_items(struct json_parts *parts, struct slice whole, struct slice items,
-    struct error *err)
+parse_items(struct json_parts *parts, const struct json_member *member,
+    struct slice items, struct error *err)
 {
-	json_error_t error;
-	json_t *value;
+	struct slice whole =
+	    member->is_extra ? parts->whole.extra : parts->whole.elements;
 
 	buffer_clear(&parts->text, SIZE_MAX);
 	buffer_append_byte(&parts->text, whole.data[0]);
 	buffer_append_slice(&parts->text, items);
 	buffer_append_byte(&parts->text, whole.data[whole.size - 1]);
-	value = json_loadb((const char *)parts->text.data,
-	    buffer_size(&parts->text), JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL,
-	    &error);
-	if (value == NULL)
-		error_set(err, STATUS_INVALID, "the %s is not valid JSON: %s",
-		    value_type_name(parts->whole.member->type), error.text);
-	return value;
+	return elements_json_parse(buffer_slice(&parts->text), member, err);
 }
 
 /* Returns true if the object has the member with whose name the text begins. */
@@ -91,7 +85,9 @@ add_extra(struct json_parts *parts, const json_t *batch, struct error *err)
 		return error_set(err, STATUS_CONFLICT,
 		    HASH_JSON_DEADLINES " of a hash this large must name some "
 					"of its fields, in their order");
-	value = parse_items(parts, extra, items, err);
+	value = parse_items(parts,
+	    elements_json_find(slice_of_string(HASH_JSON_DEADLINES)), items,
+	    err);
 	if (value == NULL)
 		return err->code;
 	status = elements_json_read_extra(
@@ -134,7 +130,7 @@ read_batch(struct json_parts *parts, struct error *err)
 {
 	const struct json_collection *whole = &parts->whole;
 	const struct json_member *member = whole->member;
-	json_t *batch = parse_items(parts, whole->elements,
+	json_t *batch = parse_items(parts, member,
 	    json_token_items(&parts->elements, whole->batch_bytes), err);
 	enum status status;
 

@@ -1,6 +1,7 @@
 #include "common/types/json/json_token.h"
 
 #include "common/base/text.h"
+#include "common/document/document_scan.h"
 
 /* Up to the closing quote, or to the end of the line; 0: neither is there. */
 static size_t
@@ -66,4 +67,29 @@ json_token_items(struct slice *text, size_t bytes)
 		depth += byte == '{' || byte == '[';
 		depth -= closes;
 	}
+}
+
+static bool
+consume_digits(struct slice *text)
+{
+	size_t size =
+	    (size_t)(scan_past_digits(text->data, text->data + text->size) -
+		text->data);
+
+	*text = text_behind(*text, size);
+	return size > 0;
+}
+
+bool
+json_token_consume_number(struct slice *text)
+{
+	(void)text_take(text, "-");
+	if ((!text_take(text, "0") && !consume_digits(text)) ||
+	    (text_take(text, ".") && !consume_digits(text)))
+		return false;
+	if (!text_take(text, "e") && !text_take(text, "E"))
+		return true;
+	if (!text_take(text, "+"))
+		(void)text_take(text, "-");
+	return consume_digits(text);
 }

@@ -32,33 +32,21 @@ append_member(struct buffer *out, const struct element *element, bool is_text)
 	buffer_append_byte(out, '}');
 }
 
-static bool
-parse_score(const json_t *json, uint8_t out[SCORE_BYTES])
-{
-	double score;
-
-	if (json_is_number(json))
-		score = json_number_value(json);
-	else if (!json_is_string(json) ||
-	    !real_parse(element_json_string(json), &score))
-		return false;
-	score_store(out, score);
-	return true;
-}
-
 static enum status
 add_scored(struct buffer *mutation, struct slice member, const json_t *score,
     bool is_b64, struct error *err)
 {
 	uint8_t bytes[SCORE_BYTES];
 	struct buffer name = {0};
+	double number;
 	bool is_valid;
 
-	if (!parse_score(score, bytes))
+	if (!element_json_score(score, &number))
 		return error_set(err, STATUS_INVALID,
 		    "the score of %." JSON_NAME_COLUMNS
 		    "s must be a number, \"inf\" or \"-inf\"",
 		    (const char *)member.data);
+	score_store(bytes, number);
 	is_valid = !is_b64 || base64_decode(&name, member);
 	if (is_valid)
 		elements_add(mutation, is_b64 ? buffer_slice(&name) : member,
@@ -75,7 +63,6 @@ static enum status
 read_sorted_set(
     json_t *members, bool is_b64, struct buffer *mutation, struct error *err)
 {
-	char number[JSON_NUMBER_BYTES_MAX];
 	struct slice member;
 	const char *name;
 	json_t *value;
@@ -100,7 +87,7 @@ read_sorted_set(
 		const json_t *text = json_object_get(value, "member");
 
 		if (text == NULL || json_object_size(value) != 2 ||
-		    !element_json_scalar(text, number, &member))
+		    !element_json_scalar(text, &member))
 			return error_set(err, STATUS_INVALID,
 			    "member %zu of the sorted set must have the form "
 			    "{\"member\":\"text\",\"score\":1.5}",

@@ -290,15 +290,11 @@ read_elements(struct import_json *json, const struct json_member *member,
     struct slice token, struct frame_request *out, struct error *err)
 {
 	struct buffer *mutation = &json->entry.value;
-	json_error_t error;
-	json_t *value = json_loadb((const char *)token.data, token.size,
-	    JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
+	json_t *value = elements_json_parse(token, member, err);
 	enum status status;
 
 	if (value == NULL)
-		return error_set(err, STATUS_INVALID,
-		    "the %s is not valid JSON: %s",
-		    value_type_name(member->type), error.text);
+		return err->code;
 	if (member->is_extra) {
 		status = elements_json_read_extra(value, member->type,
 		    has_b64(json, member->type), mutation, err);
@@ -319,10 +315,6 @@ read_opaque(struct import_json *json, enum value_type type, struct slice token,
 {
 	struct buffer *value = &json->entry.value;
 
-	if (count_members(json, IMPORT_VALUE, IMPORT_ELEMENTS) > 1)
-		return error_set(err, STATUS_INVALID,
-		    "the entry has another value besides \"%s\"",
-		    value_module(type)->json_member);
 	buffer_clear(value, SIZE_MAX);
 	opaque_begin(value, type);
 	if (value_module(type)->read_json(token, value, err) != STATUS_OK)
@@ -354,6 +346,55 @@ read_member(struct import_json *json, enum import_field field, unsigned index,
 	    : err->code;
 }
 
+/* Returns true for a member that adds to a collection, as deadlines do. */
+static bool
+is_extra(struct slice name)
+{
+	const struct json_member *member = elements_json_find(name);
+
+	return member != NULL && member->is_extra;
+}
+
+/*
+ * Checks that the entry has only one value, and adds the extra members to it.
+ * They may precede it, as they do after jq -S.
+ */
+static enum status
+complete_value(
+    struct import_json *json, struct frame_request *out, struct error *err)
+{
+	struct slice value = SLICE_EMPTY;
+
+	for (unsigned i = 0; i < json->count; i += 2) {
+		struct slice name = document_inside(json->tokens[i]);
+		enum import_field field = find_field(name);
+
+		if (field < IMPORT_VALUE || field > IMPORT_ELEMENTS ||
+		    is_extra(name))
+			continue;
+		if (value.size > 0)
+			return error_set(err, STATUS_INVALID,
+			    "the entry has another value besides \"%.*s\"",
+			    TEXT_SHOWN(value, 40));
+		value = name;
+	}
+	for (unsigned i = 0; i + 1 < json->count; i += 2) {
+		struct slice name = document_inside(json->tokens[i]);
+
+		if (!is_extra(name))
+			continue;
+		if (elements_json_find(value) == NULL)
+			return error_set(err, STATUS_INVALID,
+			    "the entry has \"%.*s\", but no %s",
+			    TEXT_SHOWN(name, 40),
+			    value_type_name(elements_json_find(name)->type));
+		if (read_member(json, IMPORT_ELEMENTS, i, out, err) !=
+		    STATUS_OK)
+			return err->code;
+	}
+	return STATUS_OK;
+}
+
 static enum status
 read_entry(
     struct import_json *json, struct frame_request *out, struct error *err)
@@ -373,9 +414,12 @@ read_entry(
 			    "unknown member \"%.*s\"; the valid members are "
 			    "key, value, ttl, deadline_ms and db",
 			    TEXT_SHOWN(name, 40));
-		if (read_member(json, field, i, out, err) != STATUS_OK)
+		if (!is_extra(name) &&
+		    read_member(json, field, i, out, err) != STATUS_OK)
 			return err->code;
 	}
+	if (complete_value(json, out, err) != STATUS_OK)
+		return err->code;
 	if (json->is_library &&
 	    (json->count != 4 || !has(json, IMPORT_VALUE, IMPORT_VALUE_B64)))
 		return error_set(err, STATUS_INVALID,

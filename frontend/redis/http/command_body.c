@@ -6,6 +6,7 @@
 #include "common/codec/utf16.h"
 #include "common/codec/utf8.h"
 #include "common/document/document_scan.h"
+#include "common/types/json/json_token.h"
 #include "frontend/http/http_json.h"
 
 struct decoder {
@@ -151,35 +152,10 @@ decode_base64(struct decoder *decoder, struct slice *out)
 }
 
 static bool
-consume_digits(struct slice *text)
-{
-	size_t size =
-	    (size_t)(scan_past_digits(text->data, text->data + text->size) -
-		text->data);
-
-	*text = text_behind(*text, size);
-	return size > 0;
-}
-
-static bool
-consume_number(struct slice *text)
-{
-	(void)text_take(text, "-");
-	if ((!text_take(text, "0") && !consume_digits(text)) ||
-	    (text_take(text, ".") && !consume_digits(text)))
-		return false;
-	if (!text_take(text, "e") && !text_take(text, "E"))
-		return true;
-	if (!text_take(text, "+"))
-		(void)text_take(text, "-");
-	return consume_digits(text);
-}
-
-static bool
 consume_literal(struct slice *text)
 {
 	return text_take(text, "true") || text_take(text, "false") ||
-	    consume_number(text);
+	    json_token_consume_number(text);
 }
 
 static bool

@@ -10,7 +10,12 @@
 static void
 expect(enum value_type type, bool is_b64, const char *text, const char *wanted)
 {
-	json_t *json = json_loads(text, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
+	const struct json_member member = {.type = type, .is_b64 = is_b64};
+	struct buffer quoted = {0};
+	struct slice input = elements_json_quote_numbers(
+	    slice_of_string(text), &member, &quoted);
+	json_t *json = json_loadb((const char *)input.data, input.size,
+	    JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
 	struct elements_edit edit;
 	struct slice made;
 	struct arena memory = {0};
@@ -38,6 +43,7 @@ expect(enum value_type type, bool is_b64, const char *text, const char *wanted)
 	CU_ASSERT_PTR_NOT_NULL(strstr((char *)out.data, wanted));
 	json_decref(json);
 	arena_deinit(&memory);
+	buffer_deinit(&quoted);
 	buffer_deinit(&list);
 	buffer_deinit(&out);
 }
@@ -71,30 +77,47 @@ what_is_shown_is_taken(void)
 static void
 numbers_and_truths_are_their_texts(void)
 {
-	static const char *const rows[][2] = {
-	    {"0", "0"},
-	    {"-12", "-12"},
-	    {"9223372036854775807", "9223372036854775807"},
-	    {"9.99", "9.99"},
-	    {"0.1", "0.1"},
-	    {"0.30000000000000004", "0.30000000000000004"},
-	    {"1.50", "1.5"},
-	    {"1e3", "1000"},
-	    {"-2.5e-9", "-2.5e-09"},
-	    {"true", "true"},
-	    {"false", "false"},
-	};
+	static const char *const rows[] = {"0", "-0", "-12", "9.99", "1.50",
+	    "1e3", "-2.5E-9", "1e999", "1.000000000000000001",
+	    "123456789012345678901234567890", "true", "false"};
 
 	for (size_t i = 0; i < SUITE_COUNT(rows); i++) {
 		char text[60];
 		char wanted[60];
 
-		snprintf(text, sizeof(text), "{\"f\":%s}", rows[i][0]);
-		snprintf(wanted, sizeof(wanted), "{\"f\":\"%s\"}", rows[i][1]);
+		snprintf(text, sizeof(text), "{\"f\":%s}", rows[i]);
+		snprintf(wanted, sizeof(wanted), "{\"f\":\"%s\"}", rows[i]);
 		expect(VALUE_HASH, false, text, wanted);
-		snprintf(text, sizeof(text), "[%s]", rows[i][0]);
-		snprintf(wanted, sizeof(wanted), "[\"%s\"]", rows[i][1]);
+		snprintf(text, sizeof(text), "[%s]", rows[i]);
+		snprintf(wanted, sizeof(wanted), "[\"%s\"]", rows[i]);
 		expect(VALUE_SET, false, text, wanted);
+	}
+}
+
+static void
+only_valid_numbers_of_collections_are_quoted(void)
+{
+	static const char *const rows[][2] = {
+	    {"{\"hash\": {\"a\":1.0 , \"2\":\"3,\"},\"ttl\":4}",
+		"{\"hash\": {\"a\":\"1.0\" , \"2\":\"3,\"},\"ttl\":4}"},
+	    {"[{\"zset\":[{\"member\":1}]},{\"delta\":2},{\"set\":[3]}]",
+		"[{\"zset\":[{\"member\":\"1\"}]},{\"delta\":2},{\"set\":["
+		"\"3\"]}]"},
+	    {"{\"list\":[01,1.,.5,+1,1e,-,1x]}", NULL},
+	    {"{\"hash\":{1 :null}}", NULL},
+	    {"{\"set_b64\":[1234],\"stream\":[{\"id\":1}]}", NULL},
+	    {"{\"field_deadlines_ms\":{\"hash\":1,\"set\":2}}", NULL},
+	    {"[\"list\",[1]]", NULL},
+	};
+
+	for (size_t i = 0; i < SUITE_COUNT(rows); i++) {
+		struct buffer memory = {0};
+
+		CU_ASSERT_TRUE(
+		    slice_equal(elements_json_quote_numbers(
+				    slice_of_string(rows[i][0]), NULL, &memory),
+			slice_of_string(rows[i][rows[i][1] != NULL])));
+		buffer_deinit(&memory);
 	}
 }
 
@@ -113,7 +136,7 @@ what_is_no_text_is_refused(void)
 	expect(VALUE_SET, false, "\"a\"", "an array of strings");
 	expect(VALUE_SET, false, "[]", "delete the key instead");
 	expect(VALUE_SET, false, "[\"a\",null]", "member 1 of the set");
-	expect(VALUE_SET, true, "[1234]", "not valid padded base64");
+	expect(VALUE_SET, true, "[1234]", "is not a string");
 	expect(VALUE_LIST, false, "{\"a\":\"1\"}", "an array of strings");
 	expect(VALUE_LIST, false, "[]", "delete the key instead");
 	expect(VALUE_LIST, false, "[\"a\",[]]", "element 1 of the list");
@@ -125,6 +148,9 @@ what_is_no_text_is_refused(void)
 	expect(VALUE_SORTED_SET, false, "[{\"member\":\"a\",\"score\":\"x\"}]",
 	    "score of a must be a number");
 	expect(VALUE_SORTED_SET, false, "{\"a\":\"nan\"}", "score of a");
+	expect(VALUE_SORTED_SET, false, "{\"a\":1e999}", "score of a");
+	expect(VALUE_SORTED_SET, true, "[{\"member\":1234,\"score\":1}]",
+	    "member 0");
 	expect(VALUE_SORTED_SET, true, "{\"a\":1}",
 	    "a is not valid padded base64");
 }
@@ -135,6 +161,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(what_is_shown_is_taken),
 	    SUITE_CASE(numbers_and_truths_are_their_texts),
+	    SUITE_CASE(only_valid_numbers_of_collections_are_quoted),
 	    SUITE_CASE(what_is_no_text_is_refused),
 	};
 
