@@ -381,3 +381,20 @@ document_rewrite(struct document_editor *editor, struct slice value,
 		copy_range(&rewrite, value.data, document_end(value));
 	return rewrite.status;
 }
+
+void
+document_merge_into_nothing(struct slice patch, struct document_budget *budget,
+    struct document_printer *printer)
+{
+	struct document_editor editor = {.budget = budget};
+	struct rewrite rewrite = {.editor = &editor, .printer = printer};
+
+	merge(&rewrite, SLICE_EMPTY, patch);
+}
+
+bool
+document_patch_may_delete(struct slice text)
+{
+	return text.size > 0 &&
+	    memmem(text.data, text.size, "null", strlen("null")) != NULL;
+}

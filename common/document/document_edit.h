@@ -72,4 +72,14 @@ void document_mark(
 enum status document_rewrite(struct document_editor *editor, struct slice value,
     struct document_printer *printer, struct error *err) MUST_CHECK;
 
+/* Prints a patch as merged into nothing, which drops its null members. */
+void document_merge_into_nothing(struct slice patch,
+    struct document_budget *budget, struct document_printer *printer);
+
+/*
+ * Returns false if the text of a merge patch certainly has no null. It then
+ * needs no DROPNULLS, which a node of release 0.7.0 refuses.
+ */
+bool document_patch_may_delete(struct slice text);
+
 #endif

@@ -1,6 +1,7 @@
 #include "frontend/kvctl/data/document_verbs.h"
 
 #include "common/document/document_compact.h"
+#include "common/document/document_edit.h"
 #include "common/document/document_path.h"
 #include "common/document/document_value.h"
 #include "common/types/value_module.h"
@@ -92,7 +93,8 @@ document_put(const struct kvctl *kvctl, const struct frame_request *request)
 	bool is_merge = arguments_has(kvctl->arguments, OPTION_MERGE);
 	const struct slice words[] = {
 	    slice_of_string(is_merge ? "JSON.MERGE" : "JSON.SET"), request->key,
-	    path_of(kvctl), request->value, slice_of_string("NX")};
+	    path_of(kvctl), request->value,
+	    slice_of_string(is_merge ? "DROPNULLS" : "NX")};
 	struct command_call call = {
 	    .words = words, .count = 4, .ttl_ms = request->ttl_ms};
 	struct buffer compact = {0};
@@ -103,9 +105,11 @@ document_put(const struct kvctl *kvctl, const struct frame_request *request)
 	buffer_deinit(&compact);
 	if (status != STATUS_OK)
 		return kvctl_refuse(&err);
-	if (sets_new_path(kvctl))
+	if (is_merge ? document_patch_may_delete(request->value)
+		     : sets_new_path(kvctl))
 		call.count++;
-	else if (request->flags != 0 || request->ttl_ms != 0)
+	if (!sets_new_path(kvctl) &&
+	    (request->flags != 0 || request->ttl_ms != 0))
 		call.check = check_key;
 	return run_write(kvctl, &call);
 }

@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/document/document_compact.h"
+#include "common/document/document_edit.h"
 #include "common/document/document_path.h"
 #include "common/document/document_value.h"
 #include "frontend/http/http_conditions.h"
@@ -98,7 +99,8 @@ build_document(struct bridged_call *bridged, struct http_call *call)
 		count = buffer_size(&bridged->notes) > 0 ? 5 : 4;
 	} else if (bridged->verb == HTTP_VERB_PATCH) {
 		words[0] = slice_of_string("JSON.MERGE");
-		count = 4;
+		words[4] = slice_of_string("DROPNULLS");
+		count = document_patch_may_delete(words[3]) ? 5 : 4;
 	} else if (bridged->verb == HTTP_VERB_DELETE) {
 		words[0] = slice_of_string("JSON.DEL");
 	} else if (!normalize_path(call, &words[2])) {

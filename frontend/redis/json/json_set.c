@@ -19,6 +19,7 @@ struct assignment {
 	uint32_t key_index;
 	enum document_operation operation; /* REPLACE or MERGE */
 	uint16_t condition; /* COMMAND_IF_ABSENT, COMMAND_IF_PRESENT or 0 */
+	bool drops_nulls; /* of a patch that creates a key or a member */
 };
 
 /* The items of a JSON.MSET, grouped by key. */
@@ -28,9 +29,24 @@ struct item_lists {
 	uint32_t *next; /* for each item, that of the next one, or 0 */
 };
 
+/* Removes the null members from the operand, which is a merge patch. */
+static bool
+drop_nulls(struct json_call *json)
+{
+	struct buffer value = {0};
+	struct document_printer printer = {.out = &value, .size_max = SIZE_MAX};
+
+	document_merge_into_nothing(
+	    buffer_slice(&json->operand), &json->budget, &printer);
+	buffer_deinit(&json->operand);
+	json->operand = value;
+	return json_is_within_limits(json);
+}
+
 /* Adds the operand under the last name of the path. */
 static bool
-add_member(struct json_call *json, struct json_write *write)
+add_member(struct json_call *json, const struct assignment *assignment,
+    struct json_write *write)
 {
 	struct slice ignored;
 	bool exists = document_select_first(
@@ -43,6 +59,8 @@ add_member(struct json_call *json, struct json_write *write)
 		return true;
 	if (last->kind != PATH_NAME)
 		return json_reject(json, "ERR array index out of range");
+	if (assignment->drops_nulls && !drop_nulls(json))
+		return false;
 	return json_write_edit(write, json,
 	    &(struct document_edit){.operation = DOCUMENT_ADD_MEMBER,
 		.operand = buffer_slice(&json->operand),
@@ -73,6 +91,11 @@ assign(struct json_call *json, const struct assignment *assignment,
 	if (!json->is_found && json->path.segments != NULL)
 		return json_reject(
 		    json, "ERR new objects must be created at the root");
+	if (!json->is_found && assignment->drops_nulls) {
+		/* RFC 7396 merges into an absent target as into any scalar. */
+		json->document = slice_of_string("null");
+		return json_write_edit(write, json, &edit);
+	}
 	if (!json->is_found) {
 		buffer_deinit(&json->operand);
 		return json_write_take_root(
@@ -81,7 +104,8 @@ assign(struct json_call *json, const struct assignment *assignment,
 	if (assignment->condition != COMMAND_IF_ABSENT &&
 	    !json_write_edit(write, json, &edit))
 		return false;
-	return write->match_count > 0 || !may_add || add_member(json, write);
+	return write->match_count > 0 || !may_add ||
+	    add_member(json, assignment, write);
 }
 
 static enum answer
@@ -140,7 +164,7 @@ take_condition(struct json_call *json, uint16_t *condition)
 enum answer
 resp_run_json_set(struct resp_call *call)
 {
-	struct assignment assignment = {1, DOCUMENT_REPLACE, 0};
+	struct assignment assignment = {1, DOCUMENT_REPLACE, 0, false};
 	struct json_call json;
 
 	if (!resp_runs_with_scripts(call) && document_route_needs_worker(call))
@@ -153,16 +177,24 @@ resp_run_json_set(struct resp_call *call)
 	return run_assignment(&json, &assignment);
 }
 
+/*
+ * Redis stores a patch that creates a key or a member as it is, and imports
+ * replay its commands. The option DROPNULLS selects the result of RFC 7396.
+ */
 enum answer
 resp_run_json_merge(struct resp_call *call)
 {
-	static const struct assignment assignment = {1, DOCUMENT_MERGE, 0};
+	struct assignment assignment = {1, DOCUMENT_MERGE, 0, false};
+	uint32_t count = 1 + ITEM_ARGUMENTS;
 	struct json_call json;
 
 	json_begin(&json, call);
-	if (call->count == 1 + ITEM_ARGUMENTS)
+	assignment.drops_nulls = call->count > count &&
+	    resp_is_word(call->arguments[count], "dropnulls");
+	count += assignment.drops_nulls;
+	if (call->count == count)
 		return run_assignment(&json, &assignment);
-	(void)json_reject_option(&json, 1 + ITEM_ARGUMENTS);
+	(void)json_reject_option(&json, count);
 	return json_end(&json);
 }
 
@@ -253,7 +285,8 @@ static bool
 apply_item(struct json_call *json, uint32_t index, struct document_draft *draft,
     struct buffer *value)
 {
-	const struct assignment assignment = {index, DOCUMENT_REPLACE, 0};
+	const struct assignment assignment = {
+	    index, DOCUMENT_REPLACE, 0, false};
 	struct json_write write = {0};
 	bool is_applied;
 
