@@ -115,39 +115,19 @@ output_set(json_t *object, const char *name, struct slice bytes)
 	buffer_deinit(&encoded);
 }
 
-/* Sets the members that value_json.h has for a string or a collection. */
-static void
-set_value(json_t *object, enum value_type type, struct slice value)
-{
-	struct buffer text = {0};
-	json_t *members;
-
-	/* Listings have millions of strings, which need not be parsed again. */
-	if (value_type_is_inline_string(type)) {
-		output_set(object, "value", value);
-		return;
-	}
-	value = output_value(type, value, &text);
-	members = json_loadb(
-	    (const char *)value.data, value.size, JSON_ALLOW_NUL, NULL);
-	buffer_deinit(&text);
-	CHECK(members != NULL && json_object_update(object, members) == 0);
-	json_decref(members);
-}
-
 void
 output_entry(
     json_t *front, enum value_type type, struct slice value, json_t *back)
 {
 	struct buffer text = {0};
 
-	if (!value_type_is_opaque(type)) {
-		set_value(front, type, value);
+	if (value_type_is_inline_string(type)) {
+		output_set(front, "value", value);
 		CHECK(json_object_update_new(front, back) == 0);
 		output_json(front);
 		return;
 	}
-	/* jansson would rewrite the numbers of a document, or refuse them. */
+	/* jansson would rewrite scores and the numbers of a document. */
 	buffer_append_byte(&text, ',');
 	value_json_append(&text, type, value);
 	buffer_append_byte(&text, ',');

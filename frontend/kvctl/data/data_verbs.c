@@ -286,6 +286,20 @@ print_value(const struct frame_entry *entry, void (*print)(struct slice bytes))
 	buffer_deinit(&text);
 }
 
+/* Prints a document without its envelope, as `put --json` takes it. */
+static void
+print_bare(const struct frame_entry *entry)
+{
+	struct slice document;
+	enum value_type type;
+
+	if (entry->type == VALUE_JSON &&
+	    opaque_open(entry->value, &type, &document))
+		output_raw(document);
+	else
+		print_value(entry, output_raw);
+}
+
 static void
 print_entry(
     const struct kvctl *kvctl, const struct frame_entry *entry, bool has_value)
@@ -409,7 +423,7 @@ kvctl_get(const struct kvctl *kvctl)
 	if (kvctl->is_json)
 		print_json(&entry, true);
 	else
-		print_value(&entry, output_raw);
+		print_bare(&entry);
 	return EXIT_DONE;
 }
 
