@@ -27,6 +27,7 @@ const ESCAPES = new Map([["a", "\x07"], ["b", "\b"], ["t", "\t"], ["n", "\n"],
 	["r", "\r"], ['"', '"'], ["\\", "\\"]]);
 
 const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", {fatal: true, ignoreBOM: true});
 
 /** @type {(character: string) => string} */
 const hex = (character) =>
@@ -77,12 +78,19 @@ export const toRuns = (bytes, isMultiline) =>
 
 /**
  * Returns the bytes as text that a text area keeps unchanged, or null if they
- * need escapes.
+ * need escapes. A stored JSON document never needs them.
  * @param {Bytes} bytes
+ * @param {boolean} isMultiline whether tabs and line feeds are allowed
  */
-export function toPlain(bytes) {
-	const text = decode(bytes, true);
-	return RAW_RUN.test(text) ? null : text;
+export function toPlain(bytes, isMultiline) {
+	if ((isMultiline ? /[^\t\n -\xff]/ : /[^ -\xff]/).test(bytes))
+		return null;
+	try {
+		return decoder.decode(
+			Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
+	} catch {
+		return null;
+	}
 }
 
 /**

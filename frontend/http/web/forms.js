@@ -204,9 +204,74 @@ function onToggle(box, change) {
 	box.addEventListener("blur", () => box.setCustomValidity(""));
 }
 
+/** Thrown by a dialog's `submit` to ask before it does more than was shown. */
+export class Confirmation extends Error {
+	/**
+	 * @param {string} message
+	 * @param {string} action the new text of the dialog's button
+	 */
+	constructor(message, action) {
+		super(message);
+		this.action = action;
+	}
+}
+
 /**
- * A text area for any bytes. It uses escapes if its content needs them. JSON is
- * edited formatted, and keeps its own white space.
+ * Returns the escapes other than \xff, which a user may mean literally.
+ * @type {(text: string) => string}
+ */
+const letterEscapes = (text) =>
+	(text.match(/\\./gs) ?? []).filter((one) => one !== "\\x").join("");
+
+/**
+ * Text for any bytes, with the box "Escapes". Only binary content turns it on.
+ * @param {HTMLTextAreaElement} area
+ * @param {boolean} isMultiline
+ */
+function escapedText(area, isMultiline) {
+	const box = input({type: "checkbox", name: "Escapes"});
+	/**
+	 * The content's own escapes, unless the user has chosen to use escapes.
+	 * @type {string | null}
+	 */
+	let imposed = null;
+	/** @param {Bytes} data */
+	function fill(data) {
+		const plain = toPlain(data, isMultiline);
+		box.checked = plain === null;
+		area.value = plain ?? toEscaped(data, isMultiline);
+		imposed = box.checked ? letterEscapes(area.value) : null;
+	}
+	function read() {
+		if (!isMultiline && area.value.includes("\n"))
+			throw new Error(area.name + " has a line break. Remove it, or " +
+				"turn on Escapes to keep it as \\x0a.");
+		const data = (box.checked ? fromEscaped : fromText)(area.value);
+		if (imposed === null || imposed === letterEscapes(area.value))
+			return data;
+		imposed = null;
+		throw new Confirmation(`Escapes are on, because ${area.name} has ` +
+			"bytes that are not text. So \\t means a tab, and \\\\ one " +
+			"backslash.", "Use escapes");
+	}
+	onToggle(box, () => {
+		const text = box.checked ? toEscaped(fromText(area.value), isMultiline)
+			: toPlain(fromEscaped(area.value), isMultiline);
+		if (text === null)
+			throw new Error("These bytes cannot be shown without escapes.");
+		area.value = text;
+		imposed = null;
+	});
+	area.addEventListener("beforeinput", (event) => {
+		if (!isMultiline && event.inputType === "insertLineBreak")
+			event.preventDefault();
+	});
+	return {box, fill, read};
+}
+
+/**
+ * A text area for any bytes; one of a single row is for a name. JSON is edited
+ * formatted, and keeps its own white space.
  * @param {string} label
  * @param {Bytes} initial
  * @param {number} rows
@@ -217,24 +282,10 @@ export function bytesField(label, initial, rows) {
 	const area = Object.assign(document.createElement("textarea"),
 		{rows: formatted ? 3 * rows : rows, name: label, spellcheck: false,
 			autocapitalize: "off"});
-	const escapes = input({type: "checkbox"});
+	const {box: escapes, fill, read: typed} = escapedText(area, rows > 1);
 	const format = input({type: "checkbox", name: "Format",
 		checked: formatsJson && formatted !== null});
 	let unformatted = initial;
-	/** @param {Bytes} data */
-	const fill = (data) => {
-		const plain = toPlain(data);
-		escapes.checked = plain === null;
-		area.value = plain ?? toEscaped(data, true);
-	};
-	const typed = () => (escapes.checked ? fromEscaped : fromText)(area.value);
-	onToggle(escapes, () => {
-		const text = escapes.checked ? toEscaped(fromText(area.value), true)
-			: toPlain(fromEscaped(area.value));
-		if (text === null)
-			throw new Error("These bytes cannot be shown without escapes.");
-		area.value = text;
-	});
 	onToggle(format, () => {
 		const data = typed();
 		if (!format.checked)
@@ -256,23 +307,21 @@ export function bytesField(label, initial, rows) {
 	};
 }
 
-/** Thrown by a dialog's `submit` to ask before it does more than was shown. */
-export class Confirmation extends Error {
-	/**
-	 * @param {string} message
-	 * @param {string} action the new text of the dialog's button
-	 */
-	constructor(message, action) {
-		super(message);
-		this.action = action;
-	}
-}
+/**
+ * Shows the state of a write whose dialog the user has closed.
+ * @type {(title: string, state: HTMLElement) => HTMLDialogElement}
+ */
+const openLateOutcome = (title, state) => openDialog({title, content: [
+	make("p", "", "The request had already been sent, so it could not be " +
+		"cancelled."), state]});
 
 /**
  * Opens a modal form. It closes when `submit` succeeds. Otherwise it shows the
- * error, and keeps the input. Without an action, it only shows its content.
+ * error, and keeps the input. If it is closed earlier, another dialog shows the
+ * outcome. Without an action, it only shows its content.
  * @param {{title: string, content: (Node | string)[], action?: string,
  *     isDestructive?: boolean, submit?: () => Promise<unknown>}} options
+ * @returns {HTMLDialogElement}
  */
 export function openDialog({title, content, action, isDestructive, submit}) {
 	const dialog = document.createElement("dialog");
@@ -288,13 +337,14 @@ export function openDialog({title, content, action, isDestructive, submit}) {
 		if (event.detail > 1)
 			event.preventDefault();
 	});
+	/** @type {HTMLDialogElement | undefined} */
+	let waiting;
 	form.addEventListener("submit", async (event) => {
 		event.preventDefault();
 		confirm.toggleAttribute("disabled", true);
 		problem.replaceChildren();
 		try {
 			await submit?.();
-			dialog.close();
 		} catch (error) {
 			const message = errorMessage(error);
 			if (error instanceof Confirmation) {
@@ -304,12 +354,24 @@ export function openDialog({title, content, action, isDestructive, submit}) {
 			problem.append(message);
 		}
 		confirm.toggleAttribute("disabled", false);
+		waiting?.remove();
+		if (!dialog.open)
+			openLateOutcome(title, problem.hasChildNodes() ? problem
+				: make("p", "", "The write was applied."));
+		else if (!problem.hasChildNodes())
+			dialog.close();
 	});
 	dialog.setAttribute("aria-label", title);
-	dialog.addEventListener("close", () => dialog.remove());
+	dialog.addEventListener("close", () => {
+		dialog.remove();
+		if (confirm.hasAttribute("disabled"))
+			waiting = openLateOutcome(title,
+				make("p", "note", "Waiting for the node…"));
+	});
 	dialog.append(form);
 	document.body.append(dialog);
 	dialog.showModal();
+	return dialog;
 }
 
 /**

@@ -123,7 +123,7 @@ function confirmDeletion(view, shownTag) {
 					"exists.");
 			etag = "*";
 			throw new Confirmation("Another client has written this key " +
-				"since it was shown. It is now:\n" +
+				"since it was shown, so it was not deleted. It is now:\n" +
 				summarize(withDeadline(head)), "Delete anyway");
 		}
 		navigate({...route, key: ""});

@@ -136,7 +136,7 @@ export function queryView(route, signal) {
 		{name: "index", ariaLabel: "Index"});
 	const text = input({name: "query", ariaLabel: "Query",
 		placeholder: "Query, such as @price:[10 20] chair",
-		value: toPlain(route.search) ?? toEscaped(route.search, false)});
+		value: toPlain(route.search, false) ?? toEscaped(route.search, false)});
 	const form = make("form", "row", choice, text, make("button", "", "Run"));
 	const [status, results] = [statusLine(), make("div", "hits")];
 	const about = make("div", "fields");
