@@ -7,7 +7,8 @@ $(call library,storaged,engine.c recovery.c options/shard_config.c options/space
     compaction/coalesce.c compaction/compaction.c compaction/garbage.c \
     compaction/leaks.c compaction/pick.c compaction/plan.c compaction/unhidden.c \
     compaction/reclaim.c compaction/rewrite.c compaction/shortage.c \
-    bootstrap/bootstrap.c manifest/catalog.c manifest/damage_list.c manifest/edit.c \
+    bootstrap/bootstrap.c bootstrap/closed_store.c bootstrap/rewound.c \
+    manifest/catalog.c manifest/damage_list.c manifest/edit.c \
     manifest/manifest.c manifest/shard_files.c manifest/table_file.c \
     scheduler/admission.c scheduler/compaction_job.c scheduler/disk_space.c \
     scheduler/compactor.c scheduler/garbage_survey.c scheduler/start_merge.c \

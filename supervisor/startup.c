@@ -117,7 +117,8 @@ open_directories(struct supervisor *supervisor, struct error *err)
 	note_no_password(supervisor);
 	options.data_path = data_directory_path(supervisor->data);
 	options.store_id = data_directory_store_id(supervisor->data);
-	if (runtime_directory_open(&options, &supervisor->runtime, err) !=
+	if (data_directory_note_restore(supervisor->data, err) != STATUS_OK ||
+	    runtime_directory_open(&options, &supervisor->runtime, err) !=
 		STATUS_OK ||
 	    data_directory_note_runtime(supervisor->data,
 		runtime_directory_path(supervisor->runtime),

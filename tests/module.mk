@@ -25,6 +25,7 @@ $(call test_program,model/test_restore_plan,frontend/kvctl,\
     tests/support/restore/past.c tests/support/restore/past_survey.c)
 $(call test_program,model/test_engine_opaque,storaged/inspect common/feed,$(ENGINE_SUPPORT))
 $(call test_program,model/test_engine_checkpoint,storaged,$(ENGINE_SUPPORT))
+$(call test_program,model/test_rewound,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_engine_reclaim,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_engine_clock,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_early_writeback,storaged,$(ENGINE_SUPPORT))

@@ -69,6 +69,8 @@
 #define APPLY_V3_KEY "apply-v3"
 #define APPLY_V4_KEY "apply-v4"
 #define APPLY_V5_KEY "apply-v5"
+/* An OVERWRITE makes the sequence jump: sequence_jump.h. */
+#define JUMP_KEY_PREFIX "jump/"
 /* A CHECK or a read only takes a position in a batch. */
 #define PLACEHOLDER_KEY "placeholder"
 /* A COLLECT deletes the entries of a large value: garbage_scan.h. */

@@ -14,19 +14,20 @@
 #include "common/command/batch.h"
 #include "common/command/features.h"
 
-/* Like batch_sequences(), for a batch that has a SLOTS command. */
+/* Like batch_sequences(), for a batch that may have a jump. */
 uint64_t
-batch_sequences_with_slots(const struct batch *batch, uint64_t first_sequence);
+batch_sequences_with_jumps(const struct batch *batch, uint64_t first_sequence);
 
 /*
- * A batch takes one sequence for itself, and one for each command. The batch in
- * which a store becomes a shard also takes all up to the shard's range.
+ * A batch takes one sequence for itself, and one for each command. It also
+ * takes all up to the target of a jump (common/command/sequence_jump.h).
  */
 static inline uint64_t
 batch_sequences(const struct batch *batch, uint64_t first_sequence)
 {
-	return UNLIKELY((batch->features & FEATURE_SHARDS) != 0)
-	    ? batch_sequences_with_slots(batch, first_sequence)
+	return UNLIKELY(
+		   (batch->features & (FEATURE_SHARDS | FEATURE_APPLY_V5)) != 0)
+	    ? batch_sequences_with_jumps(batch, first_sequence)
 	    : batch->command_count + UINT64_C(1);
 }
 

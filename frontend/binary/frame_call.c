@@ -12,6 +12,7 @@
 #include "common/command/system_keys.h"
 #include "common/types/elements.h"
 #include "frontend/binary/frame_info.h"
+#include "frontend/binary/frame_jump.h"
 #include "frontend/binary/frame_pending.h"
 #include "frontend/binary/frame_route.h"
 #include "frontend/binary/frame_values.h"
@@ -628,6 +629,9 @@ add_command(struct frame_call *call, const struct frame_request *request)
 	struct command command =
 	    frame_call_command(request, call->request->database);
 
+	if (UNLIKELY(command.op == COMMAND_SLOTS) && call->front != NULL)
+		return frame_jump_add_slots(
+		    call->batch, call->front->reader, &command);
 	note(call->pending, &command);
 	if (call->tags != NULL)
 		entity_tags_require(call->tags, &command);

@@ -13,6 +13,7 @@
 #include "common/shard/shard_message.h"
 #include "common/shard/shard_report.h"
 #include "common/worker/settings.h"
+#include "frontend/binary/frame_jump.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/routing.h"
 #include "frontend/core/session/session.h"
@@ -353,6 +354,10 @@ check_step(struct front *front, const struct frame_call *call)
 		return frame_call_refuse(call, FRAME_STATUS_UNAVAILABLE, 0,
 		    "the node has just started, and has not checked its slots "
 		    "with the other shards yet");
+	if (frame_jump_is_impossible(front->reader, &step))
+		return frame_call_refuse(call, FRAME_STATUS_FORBIDDEN, 0,
+		    "the tags of the keys would fall: run kvctl upgrade-format "
+		    "on a node of the target");
 	if (step.kind == SLOTS_PIECE &&
 	    !import_room_admits(front, step.entries))
 		return frame_call_refuse(call, FRAME_STATUS_NO_SPACE, 0,

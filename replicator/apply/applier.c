@@ -409,8 +409,8 @@ on_state(struct applier *applier, struct slice payload, struct error *err)
 		return err->code;
 	applier_move(applier, APPLIER_IDLE);
 	if (applier->replicator == NULL) {
-		applier->found = (struct store_position){state.sequence,
-		    state.applied_index, state.store_clock_ms,
+		applier->found = (struct store_position){state.applied_index,
+		    state.store_clock_ms,
 		    (state.features & FEATURE_SHARDS) != 0};
 		applier->options.on_state(applier->options.context, &state);
 		return STATUS_OK;

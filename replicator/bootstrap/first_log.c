@@ -95,9 +95,18 @@ first_log_settle(struct entry_log *log, struct error *err)
 	return await(log, ENTRY_LOG_APPENDED, err);
 }
 
-/* The founders stand in the snapshot, too: the entry with them is gone. */
+enum status
+first_log_begin_after(
+    struct entry_log *log, const struct snapshot *snapshot, struct error *err)
+{
+	return entry_log_install(log, snapshot, err) == STATUS_OK
+	    ? await(log, ENTRY_LOG_INSTALLED, err)
+	    : err->code;
+}
+
+/* The founders are in the snapshot too, since the entry with them is gone. */
 static enum status
-begin_behind(struct entry_log *log, uint64_t index,
+write_founders(struct entry_log *log, uint64_t index,
     const struct configuration *founders, struct error *err)
 {
 	const struct snapshot snapshot = {
@@ -106,30 +115,21 @@ begin_behind(struct entry_log *log, uint64_t index,
 	    .configuration_index = 1,
 	    .configuration = *founders,
 	};
-
-	if (index == 0)
-		return STATUS_OK;
-	return entry_log_install(log, &snapshot, err) == STATUS_OK
-	    ? await(log, ENTRY_LOG_INSTALLED, err)
-	    : err->code;
-}
-
-enum status
-first_log_append(struct entry_log *log, uint64_t index, uint64_t term,
-    const struct configuration *members, struct error *err)
-{
-	struct log_entry entry = {
-	    .term = term, .kind = LOG_ENTRY_CONFIGURATION};
+	struct log_entry entry = {.term = 1, .kind = LOG_ENTRY_CONFIGURATION};
 	struct buffer bytes = {0};
 	enum status status;
 
-	configuration_encode(members, &bytes);
+	configuration_encode(founders, &bytes);
 	entry.data = buffer_slice(&bytes);
-	status = entry_log_save_vote(log, term, 0, err);
+	status = entry_log_save_vote(log, 1, 0, err);
 	if (status == STATUS_OK)
-		status = entry_log_append(log, index, &entry, 1, err);
+		status = entry_log_append(log, 1, &entry, 1, err);
 	buffer_deinit(&bytes);
-	return status == STATUS_OK ? first_log_settle(log, err) : status;
+	if (status == STATUS_OK)
+		status = first_log_settle(log, err);
+	return status == STATUS_OK && index > 0
+	    ? first_log_begin_after(log, &snapshot, err)
+	    : status;
 }
 
 enum status
@@ -157,9 +157,7 @@ first_log_write(struct file_system *fs, const char *directory,
 	if (status == STATUS_OK)
 		status = entry_log_open(&options, &log, err);
 	if (status == STATUS_OK) {
-		status = first_log_append(log, 1, 1, &founders, err);
-		if (status == STATUS_OK)
-			status = begin_behind(log, index, &founders, err);
+		status = write_founders(log, index, &founders, err);
 		entry_log_close(log);
 	}
 	if (status != STATUS_OK)

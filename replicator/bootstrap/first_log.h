@@ -54,13 +54,9 @@ enum status first_log_open(const struct replica *replica, const char *directory,
     struct log_position *place, struct entry_log_options *options,
     struct entry_log **out, struct error *err) MUST_CHECK;
 
-/*
- * Appends the entry that says who the members are, of a term in which this
- * server votes for nobody. Returns when it is on disk.
- */
-enum status
-first_log_append(struct entry_log *log, uint64_t index, uint64_t term,
-    const struct configuration *members, struct error *err) MUST_CHECK;
+/* Replaces all entries by a snapshot. Returns when that is on disk. */
+enum status first_log_begin_after(struct entry_log *log,
+    const struct snapshot *snapshot, struct error *err) MUST_CHECK;
 
 /* Returns when what was appended last is on disk. */
 enum status

@@ -54,7 +54,8 @@ own_data_read(const char *directory, struct own_data *out, struct error *err)
 	enum status status;
 
 	*out = (struct own_data){
-	    .founds = store_has(directory, STORE_BOOTSTRAP_NAME)};
+	    .founds = store_has(directory, STORE_BOOTSTRAP_NAME),
+	    .is_rewound = store_has(directory, STORE_REWOUND_NAME)};
 	store_path(path, directory, STORE_ONLY_SHARD, STORE_JOURNAL);
 	if (store_files_read(path, STORE_SEGMENT, &files, err) != STATUS_OK)
 		return err->code;
@@ -85,8 +86,8 @@ own_data_note(struct own_data *data, const struct store_position *place)
 	data->is_shard = place->is_shard;
 	if (!data->exists)
 		return;
-	u64_append(&bytes, place->sequence);
-	u64_append(&bytes, place->applied_index);
+	/* The copy that founds the cluster takes one index for its jump. */
+	u64_append(&bytes, place->applied_index + data->is_rewound);
 	u64_append(&bytes, place->clock_ms);
 	data->digest = data->is_served
 	    ? 0

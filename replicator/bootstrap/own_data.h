@@ -29,6 +29,7 @@ struct own_data {
 	 */
 	bool is_served;
 	bool founds; /* a one-node cluster was requested */
+	bool is_rewound; /* it has not made the jump of a restored store */
 	uint64_t digest; /* of tables and place; 0: not known, or served */
 	uint64_t written_ms; /* the time of the last write, since 1970 */
 	uint64_t applied_index; /* its log must begin after this */
@@ -38,7 +39,6 @@ struct own_data {
 
 /* The store's position, as reported by the applier. */
 struct store_position {
-	uint64_t sequence;
 	uint64_t applied_index;
 	uint64_t clock_ms;
 	bool is_shard;

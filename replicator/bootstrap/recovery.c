@@ -2,7 +2,10 @@
 
 #include <string.h>
 
+#include "common/os/archive_state.h"
+#include "common/os/clock.h"
 #include "common/os/random.h"
+#include "common/os/time_note.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
 #include "replicator/bootstrap/first_log.h"
@@ -52,6 +55,7 @@ read_remains(struct entry_log *log, struct remains *out, struct error *err)
 	struct log_entry entry;
 
 	out->last_index = entry_log_last_index(log);
+	out->next_term = entry_log_vote(log).term + 1;
 	out->last_term = entry_log_snapshot(log)->term;
 	if (out->last_index >= entry_log_first_index(log)) {
 		if (entry_log_entry(log, out->last_index, &entry, err) !=
@@ -109,35 +113,41 @@ be_alone(struct remains *remains)
 }
 
 enum status
-recovery_perform(struct file_system *fs, const char *directory,
+recovery_begin(struct file_system *fs, const char *directory,
     struct remains *remains, struct error *err)
 {
-	struct open_log open;
 	char lost[PATH_BYTES_MAX];
-	enum status status;
 
 	be_alone(remains);
 	path_join(lost, directory, LOST_NAME);
 	if (path_remove(fs, lost, err) != STATUS_OK ||
 	    store_mark_set(fs, directory, STORE_GROWING_NAME, err) != STATUS_OK)
 		return err->code;
-	/*
-	 * The id first: with it alone nobody answers. With the entry alone the
-	 * server would lead, and those that come back would speak to it.
-	 */
-	if (replica_file_save(fs, directory, &remains->replica, err) !=
-		STATUS_OK ||
+	return replica_file_save(fs, directory, &remains->replica, err);
+}
+
+enum status
+recovery_finish(struct file_system *fs, const char *directory,
+    struct remains *remains, uint64_t index, struct error *err)
+{
+	const struct snapshot snapshot = {.index = index,
+	    .term = remains->next_term,
+	    .configuration_index = index,
+	    .configuration = remains->members};
+	struct open_log open;
+	enum status status;
+
+	/* The archive of the log lacks the jump. */
+	if (time_note_replace(fs, directory, ARCHIVE_GAP_NAME,
+		clock_wall_ms(&clock_system) / 1000 + 1, err) != STATUS_OK ||
 	    open_log(fs, directory, &remains->replica, &open, err) != STATUS_OK)
 		return err->code;
-	/*
-	 * From this entry on the server is the only member, in a later term
-	 * than any that it may have voted in.
-	 */
-	status = first_log_append(open.log, remains->last_index + 1,
-	    entry_log_vote(open.log).term + 1, &remains->members, err);
+	status = entry_log_save_vote(open.log, snapshot.term, 0, err);
+	if (status == STATUS_OK)
+		status = first_log_begin_after(open.log, &snapshot, err);
 	entry_log_close(open.log);
 	if (status != STATUS_OK)
 		return error_wrap(err, "replicated log");
-	remains->last_index++;
+	remains->last_index = index;
 	return STATUS_OK;
 }

@@ -2,14 +2,13 @@
  * recovery - a cluster of one, made of a server whose cluster has lost the
  * majority of its voters for good.
  *
- * The server keeps its log, with all that was acknowledged as far as it has it,
- * and is the only member from the next entry on. The cluster gets a new id:
- * should the others come back after all, the two have nothing to do with each
- * other. Members that are left besides begin anew, with empty disks.
+ * The cluster first gets a new id, so that members which return ignore it. The
+ * store then applies the whole log (storaged/inspect/db_recover.h). Finally the
+ * log is replaced by a snapshot, in which the server is the only member. Other
+ * survivors join with empty disks.
  *
- * Durability  It is done when recovery_perform() returns. A crash in the middle
- *             leaves a server that no majority answers; then it is to be called
- *             again.
+ * Durability  It is done when recovery_finish() returns. A crash before that
+ *             leaves a server that does not serve; repeat all steps then.
  * Threads     None but the log's, while it is open. Nobody else may have the
  *             data directory open.
  */
@@ -40,6 +39,7 @@ struct remains {
 	struct replica replica;
 	uint64_t last_index;
 	uint64_t last_term;
+	uint64_t next_term; /* later than any that it has voted in */
 	struct configuration members; /* the last that its log names */
 };
 
@@ -50,8 +50,12 @@ struct remains {
 enum status recovery_inspect(struct file_system *fs, const char *directory,
     struct remains *out, struct error *err) MUST_CHECK;
 
-/* Makes it the only member; `remains` is what was read, and then what is. */
-enum status recovery_perform(struct file_system *fs, const char *directory,
+/* Both update `remains`, which is from recovery_inspect(). */
+enum status recovery_begin(struct file_system *fs, const char *directory,
     struct remains *remains, struct error *err) MUST_CHECK;
+
+/* The store has reached `index`, with an entry of `next_term`. */
+enum status recovery_finish(struct file_system *fs, const char *directory,
+    struct remains *remains, uint64_t index, struct error *err) MUST_CHECK;
 
 #endif

@@ -140,13 +140,23 @@ reuse_table(struct fetcher_files *work, const struct copied_table *table)
 		(void)!path_remove(work->fs, to, &ignored);
 }
 
-/* Where it is not known which those are, all is copied. */
+/* Copies of one checkpoint also share tables, under the same numbers. */
 static void
 reuse_tables(struct fetcher_files *work)
 {
+	const struct listing *listing = &work->listing;
+	bool is_copy =
+	    memcmp(listing->store_id, work->store_id, STORE_ID_BYTES) == 0;
 	struct adopted adopted;
 	struct error ignored;
 
+	for (size_t i = 0; is_copy && i < listing->count; i++) {
+		const struct listed_table *table = &listing->tables[i];
+
+		reuse_table(work,
+		    &(struct copied_table){
+			table->seal, table->number, table->seal});
+	}
 	(void)!adopted_load(work->fs, work->data_directory, &adopted, &ignored);
 	for (size_t i = 0; i < adopted.count; i++)
 		reuse_table(work, &adopted.tables[i]);

@@ -5,7 +5,7 @@
  * An archive holds timelines, each named after its start time, like a backup. A
  * journal continues in its own timeline, which has no other writer. A journal
  * that starts over, such as that of a restored store, begins a new timeline,
- * because it reuses sequences of the previous one. So does a journal whose
+ * because it does not continue the previous one. So does a journal whose
  * timeline was moved or removed, or has another writer, such as a clone of the
  * machine.
  *

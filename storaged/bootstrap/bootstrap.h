@@ -9,7 +9,8 @@
  * A store with a journal belongs to a node that may continue standalone. It is
  * converted only if that was requested by the file STORE_BOOTSTRAP_NAME in the
  * data directory, or if it is empty, with neither tables nor client writes. A
- * checkpoint has no journal, and can be opened either way.
+ * checkpoint has no journal, and can be opened either way. Its sequence jumps
+ * when it founds a cluster (rewound.h).
  *
  * Durability  On STATUS_OK the store can be opened as a replicated one. After a
  *             crash at any point it is either unchanged or converted; call this

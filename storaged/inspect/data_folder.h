@@ -34,8 +34,8 @@ struct offline_log_request {
 	uint64_t applied_index;
 	uint64_t applied_term;
 	/* Called for each later entry; `bundle` is empty if it has none. */
-	enum status (*on_entry)(
-	    void *context, struct slice bundle, struct error *err);
+	enum status (*on_entry)(void *context, uint64_t term,
+	    struct slice bundle, struct error *err);
 	void *context;
 };
 

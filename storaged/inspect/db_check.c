@@ -231,7 +231,8 @@ on_large_finding(void *context, const struct large_finding *finding)
 }
 
 static enum status
-skip_log_entry(void *context, struct slice bundle, struct error *err)
+skip_log_entry(
+    void *context, uint64_t term, struct slice bundle, struct error *err)
 {
 	return STATUS_OK;
 }

@@ -251,9 +251,12 @@ apply(struct repair *repair, struct error *err)
 	    directory_create(fs, folder->journal_directory, 0750, err) !=
 		STATUS_OK ||
 	    directory_sync(fs, folder->tables_directory, err) != STATUS_OK ||
-	    /* Sequences may repeat, so the indexes must be built again. */
+	    /* The indexes may have keys that the store loses. */
 	    store_mark_remove(
 		fs, folder->shard_directory, STORE_LINEAGE, err) != STATUS_OK ||
+	    ((repair->journal_begins || repair->journal_is_damaged) &&
+		store_mark_set(fs, folder->path, STORE_REWOUND_NAME, err) !=
+		    STATUS_OK) ||
 	    write_identity(repair, err) != STATUS_OK ||
 	    (repair->journal_begins &&
 		repair_begin_journal(repair, err) != STATUS_OK) ||

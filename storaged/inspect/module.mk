@@ -1,5 +1,5 @@
 $(call library,storaged/inspect,data_folder.c db_check.c db_dump.c \
-    db_repair.c db_salvage.c deadline_check.c \
+    db_recover.c db_repair.c db_salvage.c deadline_check.c \
     affected_writes.c crash_probe.c replay.c \
     large_check.c large_rebuild.c \
     offline_store.c offline_tree.c \

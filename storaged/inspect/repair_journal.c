@@ -90,8 +90,7 @@ repair_read_journal(struct repair *repair, struct error *err)
 	    recovery.record_count, repair->kept.last_sequence);
 	repair_say(repair, DB_REPAIR_LOSE,
 	    "every write after sequence %" PRIu64
-	    ", including acknowledged ones; these sequence numbers will be "
-	    "reused",
+	    ", including acknowledged ones",
 	    repair->kept.last_sequence);
 	return STATUS_OK;
 }

@@ -33,7 +33,7 @@ build_replacement(struct batch_builder *builder,
 		return error_set(err, STATUS_INVALID,
 		    "batch %" PRIu64 " cannot be skipped, because %s",
 		    next->position.sequence,
-		    batch->kind == BATCH_WRITES ? "it makes the store a shard"
+		    batch->kind == BATCH_WRITES ? "it makes the sequence jump"
 						: "it has no writes");
 	batch_builder_reset(builder);
 	for (uint32_t i = 0; i < batch->command_count; i++) {
@@ -82,7 +82,8 @@ on_record(void *context, uint64_t first_sequence, uint64_t count,
 
 /* Assigns the same sequences as storaged/commit/entry.c. */
 static enum status
-on_log_entry(void *context, struct slice bytes, struct error *err)
+on_log_entry(
+    void *context, uint64_t term, struct slice bytes, struct error *err)
 {
 	static const struct batch_origin no_writer = {0};
 	struct reader *reader = context;

@@ -29,6 +29,7 @@
 #include "common/worker/worker.h"
 #include "storaged/adoption/adoption.h"
 #include "storaged/bootstrap/bootstrap.h"
+#include "storaged/bootstrap/rewound.h"
 #include "storaged/manifest/shard_files.h"
 #include "storaged/service/checkpoint_request.h"
 #include "storaged/service/linger.h"
@@ -602,6 +603,8 @@ open_engine(struct service *service, const struct engine_options *options,
 	if (settings_has(worker_settings(service->worker), "forming") &&
 	    !store_is_member(options->data_directory))
 		return open_forming(service, options, err);
+	if (rewound_prepare(options, err) != STATUS_OK)
+		return err->code;
 	if (options->replicated)
 		put_diverged_aside(options);
 	status = engine_open(options, &service->engine, err);

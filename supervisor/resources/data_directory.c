@@ -387,6 +387,15 @@ data_directory_note_runtime(struct data_directory *directory,
 	return is_noted ? STATUS_OK : replace_note(path, line, err);
 }
 
+enum status
+data_directory_note_restore(struct data_directory *directory, struct error *err)
+{
+	return data_directory_is_restored(directory)
+	    ? store_mark_set(
+		  file_system_real(), directory->path, STORE_REWOUND_NAME, err)
+	    : STATUS_OK;
+}
+
 bool
 data_directory_is_restored(const struct data_directory *directory)
 {

@@ -71,4 +71,8 @@ void data_directory_close(struct data_directory *directory);
  */
 bool data_directory_is_restored(const struct data_directory *directory);
 
+/* Marks such a store, so that storaged makes its sequence jump. */
+enum status data_directory_note_restore(
+    struct data_directory *directory, struct error *err) MUST_CHECK;
+
 #endif

@@ -3,13 +3,16 @@
 
 #include <jansson.h>
 
+#include "common/log/log.h"
 #include "common/os/file_system.h"
 #include "common/os/owner.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/db/cluster_log.h"
 #include "replicator/bootstrap/recovery.h"
 #include "storaged/inspect/data_folder.h"
+#include "storaged/inspect/db_recover.h"
 
 static void
 print_remains(const struct remains *remains)
@@ -59,6 +62,23 @@ print_json(const struct remains *remains, bool is_applied)
 }
 
 static enum status
+recover(struct data_folder *folder, struct remains *remains, struct error *err)
+{
+	struct file_system *fs = file_system_real();
+	struct cluster_log log;
+	uint64_t index;
+
+	cluster_log_attach(&log, folder);
+	log_set_level(LOG_WARN);
+	if (recovery_begin(fs, folder->path, remains, err) != STATUS_OK)
+		return err->code;
+	if (db_recover_run(folder, remains->last_index, remains->next_term,
+		&index, err) != STATUS_OK)
+		return error_wrap(err, "the recovery is incomplete");
+	return recovery_finish(fs, folder->path, remains, index, err);
+}
+
+static enum status
 run(const char *directory, bool is_applied, struct remains *remains,
     struct error *err)
 {
@@ -72,7 +92,7 @@ run(const char *directory, bool is_applied, struct remains *remains,
 		return err->code;
 	status = recovery_inspect(fs, directory, remains, err);
 	if (status == STATUS_OK && is_applied)
-		status = recovery_perform(fs, directory, remains, err);
+		status = recover(folder, remains, err);
 	data_folder_close(folder);
 	return status;
 }
@@ -96,6 +116,7 @@ kvctl_cluster_recover(const struct kvctl *kvctl)
 		       "NODE --voter here. Keep\n"
 		       "their old directories until you are sure that you need "
 		       "nothing from them.\n"
+		       "Make a new backup: an archive continues no older one.\n"
 		       "A shard serves no keys until kvctl shard rejoin has "
 		       "run.\n",
 		    remains.replica.name);

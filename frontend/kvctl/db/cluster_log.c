@@ -88,7 +88,7 @@ replay_entry(void *context, uint64_t index, const struct log_entry *entry,
 	if (has_bundle && entry->data.size > BUNDLE_HEADER_BYTES &&
 	    index > replay->committed_index)
 		replay->log->unconfirmed_count++;
-	if (replay->request->on_entry(replay->request->context,
+	if (replay->request->on_entry(replay->request->context, entry->term,
 		has_bundle ? entry->data : SLICE_EMPTY, err) != STATUS_OK)
 		return error_wrap(err, "log: entry %" PRIu64, index);
 	return STATUS_OK;

@@ -10,6 +10,10 @@
 #include "frontend/kvctl/shard/shard_joining.h"
 #include "frontend/kvctl/shard/shard_settings.h"
 
+#define UPGRADE_ADVICE                                                        \
+	"upgrade all nodes of shard %u, and run kvctl upgrade-format on one " \
+	"of them"
+
 static enum exit_code
 require_shard(const struct deployment *deployment, unsigned number)
 {
@@ -150,7 +154,10 @@ check_settings(const struct shard_link *source, const struct shard_link *target)
 	return code;
 }
 
-/* The move would enable the source's rules, which cannot be undone. */
+/*
+ * The move would enable the source's rules, which cannot be undone. A target
+ * without APPLY_V5 cannot raise its sequence; it checks that again itself.
+ */
 static enum exit_code
 check_rules(const struct shard_link *source, const struct shard_link *target)
 {
@@ -164,12 +171,18 @@ check_rules(const struct shard_link *source, const struct shard_link *target)
 	if (shard_figures_read_features(target, &target_features, &err) !=
 	    STATUS_OK)
 		return shard_link_fail(target, &err);
-	if ((source_features & ~target_features & FEATURES_LATER_RULES) == 0)
-		return EXIT_DONE;
-	return kvctl_say(EXIT_REFUSED,
-	    "shard %u has a newer format than shard %u: upgrade all nodes of "
-	    "shard %u, and run kvctl upgrade-format on one of them",
-	    source->number, target->number, target->number);
+	if ((source_features & ~target_features & FEATURES_LATER_RULES) != 0)
+		return kvctl_say(EXIT_REFUSED,
+		    "shard %u has a newer format than shard "
+		    "%u: " UPGRADE_ADVICE,
+		    source->number, target->number, target->number);
+	if ((target_features & FEATURE_APPLY_V5) == 0 &&
+	    target->report.table_sequence < source->report.table_sequence)
+		return kvctl_say(EXIT_REFUSED,
+		    "the entity tags of shard %u would fall at shard "
+		    "%u: " UPGRADE_ADVICE,
+		    source->number, target->number, target->number);
+	return EXIT_DONE;
 }
 
 static enum exit_code

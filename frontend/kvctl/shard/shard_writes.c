@@ -64,6 +64,11 @@ shard_write_table(const struct shard_link *link, const struct slot_table *table,
 
 	if (slot_table_equal(link->info.table, table))
 		return STATUS_OK;
+	/* A new store gets its format, and so its jumps, with its first write. */
+	if (link->report.table_sequence == 0 &&
+	    shard_write_entry(link, slice_of_string(SHARD_KEY_PREFIX),
+		SLICE_EMPTY, err) != STATUS_OK)
+		return err->code;
 	slot_table_encode(table, &bytes);
 	request.value = buffer_slice(&bytes);
 	status = write_if_unchanged(

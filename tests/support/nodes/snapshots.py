@@ -1,6 +1,7 @@
 """Snapshots of a shard's volumes, which keep all its ids, unlike a backup."""
 
 import os
+import pathlib
 import shutil
 import tempfile
 
@@ -9,8 +10,9 @@ from support.nodes.deployment import Shard
 
 def copy_volume(source: str, target: str) -> None:
     shutil.rmtree(target, ignore_errors=True)
-    shutil.copytree(source, target, symlinks=True,
-                    ignore=shutil.ignore_patterns("runtime"))
+    shutil.copytree(source, target, symlinks=True)
+    # It names the sockets of the original. Only a restored store lacks it.
+    pathlib.Path(target, "runtime").write_text("")
 
 
 def take_snapshot(shard: Shard, restarts: bool = True) -> str:

@@ -4,9 +4,13 @@
 #include "common/shard/slot_table.h"
 #include "tests/support/suite.h"
 
-/* Of a batch with one SLOTS, whose table lacks its last `missing` bytes. */
+/*
+ * Of a batch with one SLOTS, whose table lacks its last `missing` bytes, and a
+ * jump unless `target` is 0.
+ */
 static uint64_t
-last_sequence(unsigned shard, size_t missing, uint64_t first_sequence)
+last_of_batch(
+    unsigned shard, size_t missing, uint64_t target, uint64_t first_sequence)
 {
 	static const uint8_t deployment[DEPLOYMENT_ID_BYTES] = {1};
 	static const struct batch_origin origin = {.writer = {1}, .number = 1};
@@ -17,6 +21,8 @@ last_sequence(unsigned shard, size_t missing, uint64_t first_sequence)
 	    .delta = SLOTS_ASSIGN};
 	struct batch_builder builder = {0};
 	struct buffer bytes = {0};
+	uint8_t key[JUMP_KEY_BYTES];
+	const struct command jump = sequence_jump_command(target, key);
 	struct batch batch;
 	struct error err;
 	uint64_t count;
@@ -25,6 +31,8 @@ last_sequence(unsigned shard, size_t missing, uint64_t first_sequence)
 	command.value = buffer_slice(&bytes);
 	command.value.size -= missing;
 	CU_ASSERT_TRUE(batch_builder_add(&builder, &command));
+	if (target != 0)
+		CU_ASSERT_TRUE(batch_builder_add(&builder, &jump));
 	batch_builder_end_group(&builder);
 	ASSERT_OK(batch_decode(
 		      batch_builder_finish(&builder, &origin, 0), &batch, &err),
@@ -34,6 +42,18 @@ last_sequence(unsigned shard, size_t missing, uint64_t first_sequence)
 	buffer_deinit(&bytes);
 	slot_table_close(table);
 	return first_sequence + count - 1;
+}
+
+static uint64_t
+last_sequence(unsigned shard, size_t missing, uint64_t first_sequence)
+{
+	return last_of_batch(shard, missing, 0, first_sequence);
+}
+
+static uint64_t
+last_with_jump(unsigned shard, uint64_t target, uint64_t first_sequence)
+{
+	return last_of_batch(shard, 0, target, first_sequence);
 }
 
 static void
@@ -63,14 +83,19 @@ every_range_is_exact_as_a_double(void)
 }
 
 static void
-a_distance_leaves_out_the_jump(void)
+a_jump_replaces_the_range(void)
 {
-	CU_ASSERT_EQUAL(sequence_distance(5, 9), 4);
-	CU_ASSERT_EQUAL(sequence_distance(9, 5), 0);
-	CU_ASSERT_EQUAL(sequence_distance(5, 2 * SHARD_SEQUENCES), 1);
-	CU_ASSERT_EQUAL(sequence_distance(5, 2 * SHARD_SEQUENCES + 6), 7);
 	CU_ASSERT_EQUAL(
-	    sequence_distance(SHARD_SEQUENCES, SHARD_SEQUENCES + 6), 6);
+	    last_with_jump(4, 9 * SHARD_SEQUENCES, 10), 9 * SHARD_SEQUENCES);
+	CU_ASSERT_EQUAL(
+	    last_with_jump(200, 9 * SHARD_SEQUENCES, 10), 9 * SHARD_SEQUENCES);
+	CU_ASSERT_EQUAL(last_with_jump(1, 500, 10), 500);
+}
+
+static void
+a_jump_never_goes_back(void)
+{
+	CU_ASSERT_EQUAL(last_with_jump(1, 500, 600), 602);
 }
 
 int
@@ -80,7 +105,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_new_shard_jumps_to_its_range),
 	    SUITE_CASE(a_store_jumps_only_once),
 	    SUITE_CASE(every_range_is_exact_as_a_double),
-	    SUITE_CASE(a_distance_leaves_out_the_jump),
+	    SUITE_CASE(a_jump_replaces_the_range),
+	    SUITE_CASE(a_jump_never_goes_back),
 	};
 
 	return suite_run(

@@ -449,7 +449,7 @@ no_cluster_forms_with_a_release_that_is_too_old(void)
 }
 
 static const struct store_position place = {
-    .sequence = 9, .applied_index = 2, .clock_ms = 86400000};
+    .applied_index = 2, .clock_ms = 86400000};
 
 /* Of whatever release the others are: by the names that it says. */
 static void

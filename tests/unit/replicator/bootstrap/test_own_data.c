@@ -9,7 +9,7 @@
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
 
-static const struct store_position place = {7, 2, 1000, false};
+static const struct store_position place = {2, 1000, false};
 
 static void
 put(const struct scratch *scratch, const char *name, const char *text)
@@ -82,7 +82,7 @@ copies_are_equal_and_nothing_else_is(void)
 	CU_ASSERT_NOT_EQUAL(digest, 0);
 	CU_ASSERT_EQUAL(look(&copies[1], &place).digest, digest);
 	CU_ASSERT_NOT_EQUAL(look(&copies[2], &place).digest, digest);
-	later.sequence++;
+	later.applied_index++;
 	CU_ASSERT_NOT_EQUAL(look(&copies[1], &later).digest, digest);
 	put(&copies[1], "shard-0/tables/0000000000000002.sst", "owt");
 	CU_ASSERT_NOT_EQUAL(look(&copies[1], &place).digest, digest);

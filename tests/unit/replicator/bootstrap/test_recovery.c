@@ -77,6 +77,17 @@ make_member(const char *directory)
 	write_entries(directory, &replica);
 }
 
+static void
+recover(struct file_system *fs, const char *directory, struct remains *remains)
+{
+	struct error err;
+
+	ASSERT_OK(recovery_begin(fs, directory, remains, &err), &err);
+	ASSERT_OK(recovery_finish(
+		      fs, directory, remains, remains->last_index + 1, &err),
+	    &err);
+}
+
 /* It is alone, with another id, and had its entries before that. */
 static void
 expect_alone(const char *directory, uint64_t index)
@@ -131,9 +142,7 @@ survivor_is_a_cluster_whenever_the_power_is_cut(void)
 	CU_ASSERT_EQUAL(remains.last_term, TERM);
 	CU_ASSERT_EQUAL(remains.members.count, 4);
 	fault = fault_file_system_create(scratch.path);
-	ASSERT_OK(recovery_perform(fault_file_system_table(fault), scratch.path,
-		      &remains, &err),
-	    &err);
+	recover(fault_file_system_table(fault), scratch.path, &remains);
 	expect_alone(scratch.path, LAST_INDEX + 1);
 	end = fault_file_system_calls(fault);
 	for (uint64_t calls = 0; calls <= end; calls++) {
@@ -146,9 +155,7 @@ survivor_is_a_cluster_whenever_the_power_is_cut(void)
 			      file_system_real(), target.path, &remains, &err),
 		    &err);
 		expect_safe(&remains);
-		ASSERT_OK(recovery_perform(
-			      file_system_real(), target.path, &remains, &err),
-		    &err);
+		recover(file_system_real(), target.path, &remains);
 		expect_alone(target.path, remains.last_index);
 		scratch_deinit(&target);
 	}
