@@ -112,6 +112,8 @@ key_giver_answer(struct key_giver *giver, const struct key_node *node,
 	if (reply.has_password)
 		reply.step =
 		    check_proof(giver, node, request, binding, reply.proof);
+	else if (node->has_member_with_password)
+		reply.step = KEY_NEEDS_PASSWORD;
 	else
 		reply.step = standing == STANDING_UNKNOWN ? KEY_UNKNOWN_ADDRESS
 							  : KEY_GRANTED;
@@ -120,7 +122,9 @@ key_giver_answer(struct key_giver *giver, const struct key_node *node,
 	    node->password_validity == VALIDITY_UNKNOWN &&
 	    standing != STANDING_MEMBER)
 		reply.step = KEY_PENDING;
-	if (is_needed && standing == STANDING_MEMBER && node->allows_plaintext)
+	if (is_needed &&
+	    (standing == STANDING_CERTIFIED ||
+		(standing == STANDING_MEMBER && node->allows_plaintext)))
 		reply.step = KEY_GRANTED;
 	if (reply.step == KEY_GRANTED && is_needed)
 		memcpy(reply.key, node->key->secret, sizeof(reply.key));
@@ -179,7 +183,7 @@ static bool
 may_take(const struct key_taker *taker, const struct key_node *node,
     enum key_standing standing)
 {
-	return taker->is_proved ||
+	return taker->is_proved || standing == STANDING_CERTIFIED ||
 	    ((node->password.size == 0 || node->allows_plaintext) &&
 		(node->cluster_id == NULL || standing != STANDING_UNKNOWN));
 }
@@ -234,8 +238,12 @@ key_taker_trouble(const struct key_taker *taker, const struct key_node *node)
 		       "the same auth.password";
 	switch (reply->step) {
 	case KEY_NEEDS_PASSWORD:
-		return "has a password, but this node has none; give all nodes "
-		       "the same auth.password";
+		return reply->has_password
+		    ? "has a password, but this node has none; give all nodes "
+		      "the same auth.password"
+		    : "admits no node, because it lacks the password that "
+		      "other "
+		      "members have; give all nodes the same auth.password";
 	case KEY_WRONG_PASSWORD:
 		return "has another password than this node; give all nodes "
 		       "the same auth.password";

@@ -28,6 +28,7 @@ struct key_node {
 	const struct cluster_key *key; /* NULL: none; a member has one */
 	struct slice password; /* empty: none is configured */
 	enum password_validity password_validity;
+	bool has_member_with_password; /* another one */
 	/* It may share a cluster with nodes that cannot prove a password. */
 	bool allows_plaintext;
 };
@@ -37,6 +38,7 @@ enum key_standing {
 	STANDING_UNKNOWN,
 	STANDING_LISTED, /* an operator has listed the address for its name */
 	STANDING_MEMBER, /* it has the id of the member with that address */
+	STANDING_CERTIFIED, /* it is a member, and has shown a certificate */
 };
 
 /* The listening side. */

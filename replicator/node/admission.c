@@ -31,6 +31,18 @@ allows_plaintext(const struct replicator *replicator)
 	    admission->key.made_ms != KEY_MADE_AT_FORMING;
 }
 
+static bool
+has_member_with_password(const struct replicator *replicator)
+{
+	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
+		const struct contact *contact = &replicator->contacts[i];
+
+		if (contact->is_used && contact->hello.has_password == 1)
+			return true;
+	}
+	return false;
+}
+
 static struct key_node
 describe_node(const struct replicator *replicator)
 {
@@ -42,6 +54,7 @@ describe_node(const struct replicator *replicator)
 	    .key = admission->has_key ? &admission->key : NULL,
 	    .password = buffer_slice(&admission->password),
 	    .password_validity = admission->password_validity,
+	    .has_member_with_password = has_member_with_password(replicator),
 	    .allows_plaintext = allows_plaintext(replicator)};
 }
 
@@ -54,6 +67,8 @@ use_key(struct replicator *replicator, struct cluster_key key)
 	admission->has_key = true;
 	admission->is_key_saved = false;
 	transport_set_key(replicator->transport, key.secret);
+	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++)
+		replicator->contacts[i].keyed_incarnation = 0;
 }
 
 /* Other members replace a key that is made later than theirs. */
@@ -269,6 +284,58 @@ hear_reply(struct replicator *replicator,
 }
 
 void
+admission_on_hello(
+    struct replicator *replicator, const struct transport_message *message)
+{
+	const struct contact *contact;
+	struct key_taker taker = {0};
+	struct key_node node;
+
+	if (message->link != LINK_CERTIFIED ||
+	    message->peer == TRANSPORT_NO_PEER)
+		return;
+	contact = &replicator->contacts[message->peer];
+	if (contact->keyed_incarnation == message->envelope->incarnation ||
+	    (hello_features(&contact->hello) & FEATURE_APPLY_V5) == 0)
+		return;
+	node = describe_node(replicator);
+	send_message(replicator, message->peer, key_taker_ask(&taker, &node));
+}
+
+/* Members with certificates agree on a key, so that they can do without. */
+static void
+take_certified(struct replicator *replicator,
+    const struct transport_message *message, const struct key_message *body)
+{
+	struct key_node node = describe_node(replicator);
+	struct key_taker taker = {0};
+
+	if (replicator->core == NULL ||
+	    network_member(replicator, message->envelope->sender) == NULL)
+		return;
+	/* No proof is needed, so no hash is computed. */
+	node.password = SLICE_EMPTY;
+	if (body->step == KEY_REQUEST) {
+		send_message(replicator, TRANSPORT_NO_PEER,
+		    key_giver_answer(&replicator->admission.giver, &node,
+			message->envelope, body, NULL, STANDING_CERTIFIED));
+		return;
+	}
+	switch (key_taker_hear(
+	    &taker, &node, message->envelope, body, STANDING_CERTIFIED)) {
+	case KEY_WAIT:
+		break;
+	case KEY_IS_SHARED:
+		replicator->contacts[message->peer].keyed_incarnation =
+		    message->envelope->incarnation;
+		break;
+	case KEY_TAKE:
+		take_key(replicator, body);
+		break;
+	}
+}
+
+void
 admission_on_message(
     struct replicator *replicator, const struct transport_message *message)
 {
@@ -277,12 +344,15 @@ admission_on_message(
 	struct key_message body;
 	struct error ignored;
 
-	if (!transport_guest_binding(
-		replicator->transport, message->peer, binding) ||
-	    key_message_decode(message->body, &body, &ignored) != STATUS_OK ||
+	if (key_message_decode(message->body, &body, &ignored) != STATUS_OK ||
 	    is_accepted != (body.step == KEY_REQUEST))
 		return;
-	if (is_accepted)
+	if (message->link == LINK_CERTIFIED)
+		take_certified(replicator, message, &body);
+	else if (!transport_guest_binding(
+		     replicator->transport, message->peer, binding))
+		return;
+	else if (is_accepted)
 		answer_request(replicator, message, &body, binding);
 	else
 		hear_reply(replicator, message, &body);

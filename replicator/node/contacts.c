@@ -615,6 +615,7 @@ contacts_on_hello(
 	complete_client_addresses(&hello, &contact->hello, message->host);
 	contact->hello = hello;
 	releases_note(replicator, server->id, &hello);
+	admission_on_hello(replicator, message);
 	if (hello.arriving_from == self->id &&
 	    core_heard(replicator->core, contact->hello_ms, server->id, &err) !=
 		STATUS_OK)

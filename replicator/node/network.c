@@ -440,6 +440,7 @@ note_state(struct replicator *replicator)
 	own->lost_index = replicator->lost_index;
 	own->end = replicator->end;
 	own->diverged_index = replicator->diverged_index;
+	own->has_password = buffer_size(&replicator->admission.password) > 0;
 	own->wall_ms = clock_wall_ms(replicator->options.clock);
 	own->certificate_end_s =
 	    transport_certificate_end_s(replicator->transport);

@@ -41,6 +41,7 @@ struct contact {
 	uint64_t incarnation;
 	struct buffer trouble; /* as it was last logged */
 	struct key_taker taker;
+	uint64_t keyed_incarnation; /* is known to have this node's key */
 };
 
 /* See admission.c. */
@@ -277,6 +278,9 @@ enum status admission_join(struct replicator *replicator,
 void admission_update(struct replicator *replicator);
 /* The transport's on_guest(), and a KEY. */
 void admission_on_guest(void *replicator, size_t peer);
+/* A member's HELLO has arrived, and is in its contact. */
+void admission_on_hello(
+    struct replicator *replicator, const struct transport_message *message);
 void admission_on_message(
     struct replicator *replicator, const struct transport_message *message);
 /* Returns true if this message may be handled, although it is not trusted. */

@@ -153,7 +153,7 @@ hello_encode(const struct hello *hello, struct buffer *out)
 	u64_append(out, hello->batch_version);
 	for (size_t i = 1; i < NUMBERED_FEATURE_COUNT; i++)
 		server_set_encode(&hello->takers[i], out);
-	u64_append(out, 0); /* unused */
+	u64_append(out, hello->has_password);
 	u64_append(out, hello->drain_room);
 	encode_optional_fields(hello, out);
 }
@@ -232,8 +232,7 @@ later_take(struct slice body, struct hello *out)
 	    &out->last.digest, &out->end.index, &out->end.term,
 	    &out->end.digest, &out->differs, &out->diverged_index};
 	uint64_t *const version[] = {&out->batch_version};
-	uint64_t unused;
-	uint64_t *const last[] = {&unused, &out->drain_room};
+	uint64_t *const last[] = {&out->has_password, &out->drain_room};
 	uint64_t *const limits[] = {
 	    &out->limits.configured, &out->limits.effective};
 	bool is_valid;

@@ -121,6 +121,7 @@ struct hello {
 	/* Where clients in Redis Cluster mode reach it; "": nowhere. */
 	char cluster_address[HELLO_ADDRESS_BYTES_MAX + 1];
 	uint64_t batch_version; /* its numbered features; 0: not sent */
+	uint64_t has_password; /* 1: it has a configured one */
 	uint64_t drain_room; /* 1 more than hello_drain_bytes(); 0: not sent */
 	uint32_t
 	    later_features; /* that it supports, and that have no version */
