@@ -49,12 +49,22 @@ conclude(struct identity *identity, enum identity_verdict verdict,
 	    problem, "unknown user, or wrong or expired secret");
 }
 
+/* As in `Token T`, `Bearer "T"`, or a token without a scheme. */
+static bool
+ends_with_token(struct slice field)
+{
+	(void)text_take_suffix(&field, "\"");
+	return secret_is_token(field);
+}
+
 bool
 http_access_names_user(const struct identity *identity, struct slice field)
 {
 	struct http_credentials given;
 	bool names_user;
 
+	if (ends_with_token(field))
+		return true;
 	if (!http_credentials_take(field, &given))
 		names_user = slice_is_word(text_trim(field), "bearer") ||
 		    slice_is_word(text_trim(field), "basic");
@@ -62,6 +72,7 @@ http_access_names_user(const struct identity *identity, struct slice field)
 		names_user = true;
 	else
 		names_user = secret_is_token(given.secret) ||
+		    secret_is_token(given.name) ||
 		    identities_has_user(identity->front->identities,
 			given.has_name ? given.name
 				       : secret_token_user(given.secret));

@@ -1,28 +1,35 @@
 #include "common/base/buffer.h"
+#include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/base/text.h"
 #include "frontend/kvctl/cli/arguments.h"
 #include "frontend/kvctl/cli/kvctl.h"
 #include "frontend/kvctl/cli/output.h"
+#include "frontend/kvctl/cli/privacy.h"
 #include "frontend/kvctl/cli/progress.h"
 #include "frontend/kvctl/cli/verbs.h"
 
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 enum exit_code
 kvctl_say(enum exit_code code, const char *format, ...)
 {
 	va_list arguments;
+	char *text;
+	int size;
 
 	progress_clear();
-	fputs("kvctl: ", stderr);
 	va_start(arguments, format);
-	vfprintf(stderr, format, arguments);
+	size = vasprintf(&text, format, arguments);
 	va_end(arguments);
-	fputc('\n', stderr);
+	CHECK(size >= 0);
+	privacy_mask_logins(text);
+	fprintf(stderr, "kvctl: %s\n", text);
+	free(text);
 	return code;
 }
 

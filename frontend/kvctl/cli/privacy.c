@@ -40,6 +40,19 @@ privacy_hide_logins(int argc, char **argv)
 	}
 }
 
+void
+privacy_mask_logins(char *text)
+{
+	for (char *login = text; (login = strstr(login, "://")) != NULL;) {
+		char *end;
+
+		login += strlen("://");
+		end = memrchr(login, '@', strcspn(login, " \n"));
+		if (end != NULL)
+			memset(login, '*', (size_t)(end - login));
+	}
+}
+
 /* A file system without modes, or another user's file, stays as it is. */
 static void
 protect(int fd, const struct stat *info)

@@ -20,6 +20,9 @@ void privacy_set_umask(bool is_on);
  */
 void privacy_hide_logins(int argc, char **argv);
 
+/* Overwrites the login of each URL in a message. */
+void privacy_mask_logins(char *text);
+
 /* Makes standard output private, if it is an empty file, as after `> FILE`. */
 void privacy_protect_output(void);
 

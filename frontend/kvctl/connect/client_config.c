@@ -276,6 +276,11 @@ client_config_load(const struct arguments *arguments, struct client_config *out,
 			origin = option_name(row->option);
 		else if (origin != NULL)
 			text = getenv(origin);
+		/* Without its login, a client may have all rights. */
+		if (text != NULL && text[0] == '\0' &&
+		    (i == CLIENT_SECRET_FILE || i == CLIENT_TLS_CERTIFICATE))
+			return error_set(err, STATUS_INVALID,
+			    "%s is empty; name a file, or unset it", origin);
 		if (text != NULL && i == CLIENT_TLS && origin != row->variable)
 			text = "true";
 		if (text != NULL &&
