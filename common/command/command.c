@@ -9,7 +9,6 @@
 #include "common/command/batch_format.h"
 #include "common/command/bit_field.h"
 #include "common/command/limits.h"
-#include "common/command/sequence_jump.h"
 #include "common/command/system_keys.h"
 #include "common/types/element_limit.h"
 #include "common/types/elements.h"
@@ -324,7 +323,9 @@ command_system_features(const struct command *command)
 		return FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_APPLY_V3 |
 		    FEATURE_APPLY_V4;
 	if (is_same_switch(command, command_enable_apply_v5()) ||
-	    sequence_jump_target(command) != 0)
+	    (command->op == COMMAND_OVERWRITE &&
+		slice_starts_with(
+		    command->key, slice_of_string(JUMP_KEY_PREFIX))))
 		return FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_APPLY_V3 |
 		    FEATURE_APPLY_V4 | FEATURE_APPLY_V5;
 	if (command->op == COMMAND_SLOTS)

@@ -64,7 +64,7 @@ shard_write_table(const struct shard_link *link, const struct slot_table *table,
 
 	if (slot_table_equal(link->info.table, table))
 		return STATUS_OK;
-	/* A new store gets its format, and so its jumps, with its first write. */
+	/* A new store can jump only once a write has given it its format. */
 	if (link->report.table_sequence == 0 &&
 	    shard_write_entry(link, slice_of_string(SHARD_KEY_PREFIX),
 		SLICE_EMPTY, err) != STATUS_OK)
