@@ -2,9 +2,10 @@
 
 #include <string.h>
 
+#include "common/base/text.h"
 #include "common/codec/placeholder.h"
-#include "config/announce.h"
 #include "common/codec/save_rules.h"
+#include "config/announce.h"
 #include "config/cluster.h"
 #include "config/config.h"
 #include "config/memory_plan.h"
@@ -211,10 +212,12 @@ static enum status
 check_password(
     const struct config *config, enum config_key key, struct error *err)
 {
+	struct slice password = slice_of_string(config_text(config, key));
 	char name[CONFIG_NAME_BYTES_MAX];
 
-	if (placeholder_check_password(
-		slice_of_string(config_text(config, key)), err) == STATUS_OK)
+	if (text_skip_whitespace(password).size == 0)
+		(void)error_set(err, STATUS_INVALID, "the password is blank");
+	else if (placeholder_check_password(password, err) == STATUS_OK)
 		return STATUS_OK;
 	config_name(config, key, name);
 	return place_prepend(err, name);

@@ -13,6 +13,8 @@
 /* A user account, by name: frontend/access/user.h. */
 #define USER_KEY_PREFIX "user/"
 #define USER_KEYS_END "user0" /* sorts after all user keys */
+/* Hashes of configured passwords: frontend/core/password/password_history.h. */
+#define PASSWORD_HISTORY_KEY "password-history"
 /* A size limit, by name: common/quota/size_limit.h. */
 #define LIMIT_KEY_PREFIX "limit/"
 /* The text of a script, by SHA-1: frontend/redis/commands/script_text.h. */

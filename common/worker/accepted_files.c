@@ -22,7 +22,7 @@
 #include "common/worker/settings.h"
 
 #define REMOVAL_MS failure_timeout(SILENCE_OF_WORKER, 4000)
-#define BLANK_BYTES_MAX 64
+#define BLANK_BYTES_MAX (64 << 10)
 
 /* The sharder's threads read files while its loop does. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -200,6 +200,17 @@ accepted_files_set(const struct accepted_file *file,
 	CHECK(pthread_mutex_unlock(&lock) == 0);
 }
 
+static bool
+has_only_comments(struct slice text)
+{
+	struct slice line;
+
+	for (text = text_skip_whitespace(text); text_take(&text, "#");
+	     text = text_skip_whitespace(text))
+		(void)text_cut(&text, '\n', &line);
+	return text.size == 0;
+}
+
 /* `echo > FILE` leaves a line end. */
 static bool
 is_absent(const char *path)
@@ -216,7 +227,7 @@ is_absent(const char *path)
 	is_blank = info.st_size == 0 ||
 	    (file_read_whole(file_system_real(), path, BLANK_BYTES_MAX, &bytes,
 		 &ignored) == STATUS_OK &&
-		text_skip_whitespace(buffer_slice(&bytes)).size == 0);
+		has_only_comments(buffer_slice(&bytes)));
 	buffer_forget(&bytes);
 	return is_blank;
 }

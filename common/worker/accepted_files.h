@@ -57,9 +57,9 @@ void accepted_files_set(const struct accepted_file *file,
     const struct slice *content, const char *refusal);
 
 /*
- * Returns true if the file has been missing or blank at every call for a few
- * seconds, which is longer than replacing it takes. Call it once a second.
- * Recording empty content then keeps successors from using the old one.
+ * Returns true if the file has been missing, blank or only comments at every
+ * call for a few seconds, which is longer than replacing it takes. Call it once
+ * a second. Recording empty content then keeps successors from using the old.
  */
 bool accepted_files_is_removed(const struct accepted_file *file);
 

@@ -1,6 +1,7 @@
 #include "frontend/access/configured_secret.h"
 
 #include "common/codec/append.h"
+#include "frontend/access/secret.h"
 #include "frontend/access/user.h"
 
 static bool
@@ -34,6 +35,18 @@ configured_secret_claim(struct user *user, struct slice hashes)
 	return marks_any(user);
 }
 
+void
+configured_secret_guess(
+    struct user *user, struct slice previous, struct slice hashes)
+{
+	for (size_t i = 0; i < user->secret_count; i++)
+		if (is_listed(user, i, previous) || is_listed(user, i, hashes))
+			return;
+	for (size_t i = 0; i < user->secret_count && !marks_any(user); i++)
+		if (secret_is_slow(buffer_slice(&user->secrets[i])))
+			user->secret_sources[i] = SECRET_CONFIGURED;
+}
+
 bool
 configured_secret_replace(
     struct user *user, struct slice hashes, struct slice previous)
@@ -53,6 +66,10 @@ configured_secret_replace(
 
 		has_changed |= index == SIZE_MAX ||
 		    user->secret_sources[index] == SECRET_ADDED;
+		/* The setting takes over a password that was added before. */
+		if (index != SIZE_MAX &&
+		    user->secret_sources[index] == SECRET_ADDED)
+			user->secret_sources[index] = SECRET_CONFIGURED;
 		user_add_secret(user, hash, SECRET_CONFIGURED);
 	}
 	return has_changed;

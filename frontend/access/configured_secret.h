@@ -21,7 +21,7 @@ struct user;
 
 /*
  * Makes `hashes` the user's configured password, which ends `nopass`. Removes
- * the previous one, unless it was also added by a command. If the entry does
+ * the previous one, unless a command has added it since. If the entry does
  * not say which that is, it is `previous`. With no `hashes`, only removes.
  * Returns true if the user has changed.
  */
@@ -33,6 +33,13 @@ bool configured_secret_replace(
  * no secret. Returns true if the user has changed.
  */
 bool configured_secret_claim(struct user *user, struct slice hashes);
+
+/*
+ * Marks the user's first password as configured, if the entry marks no secret,
+ * and has neither the previous nor the new one.
+ */
+void configured_secret_guess(
+    struct user *user, struct slice previous, struct slice hashes);
 
 /* Returns true if a replaced password stays, because a command has added it. */
 bool

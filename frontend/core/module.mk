@@ -3,7 +3,7 @@ $(call library,frontend/core,\
     front_pause.c front_settings.c \
     worker/backlog_page.c worker/pause_page.c worker/state_file.c worker/worker_page.c \
     auth/digest_set.c auth/guesses.c auth/hash_permits.c auth/passwords.c \
-    password/configured_password.c password/open_users.c password/password_hashes.c \
+    password/configured_password.c password/open_users.c password/password_hashes.c password/password_history.c \
     password/user_scan.c \
     call/resp_selection.c call/task_snapshot.c call/tcp_ahead.c \
     call/tcp_call.c call/tcp_copies.c call/tcp_shared.c \

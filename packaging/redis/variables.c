@@ -7,9 +7,9 @@
 
 #include "common/base/text.h"
 #include "common/codec/placeholder.h"
+#include "common/codec/secret_line.h"
 #include "config/environment.h"
 #include "config/validation.h"
-#include "common/codec/secret_line.h"
 #include "packaging/redis/account.h"
 
 #define FILE_BYTES_MAX 4096

@@ -16,8 +16,8 @@
 #include "supervisor/resources/data_directory.h"
 #include "supervisor/resources/runtime_directory.h"
 #include "supervisor/workers/handover.h"
-#include "supervisor/workers/stop_notice.h"
 #include "supervisor/workers/live_settings.h"
+#include "supervisor/workers/stop_notice.h"
 
 /* Descriptors besides connections, with as many workers as there can be. */
 #define FDS_BESIDE_CONNECTIONS 512
@@ -272,6 +272,10 @@ supervisor_start_child(struct supervisor *supervisor, struct child *child)
 	child->copies_fd = copies < 0 ? 0 : CONTROL_FD + 1 + options.fd_count;
 	if (copies >= 0)
 		fds[options.fd_count++] = copies;
+	/* It reads the file as it is now, also if it only restarts. */
+	if (plan_applies_password(plan))
+		supervisor->password_mark =
+		    named_files_password_mark(supervisor->config);
 	status = child_start(child, &options, node_now(), &err);
 	if (copies >= 0)
 		close(copies);

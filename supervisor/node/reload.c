@@ -7,7 +7,6 @@
 
 #include "common/base/mem.h"
 #include "common/base/version.h"
-#include "common/ipc/password_state.h"
 #include "common/log/log.h"
 #include "common/os/path.h"
 #include "common/os/read_right.h"
@@ -43,15 +42,6 @@ is_same(const struct buffer *a, const struct buffer *b)
 	return slice_equal(buffer_slice(a), buffer_slice(b));
 }
 
-static bool
-applies_password(const struct worker_plan *plan)
-{
-	for (size_t i = 0; i < plan->file_count; i++)
-		if (plan->files[i].setting == CONFIG_PASSWORD_FILE)
-			return plan->role == WORKER_TCP;
-	return false;
-}
-
 static enum worker_change
 find_change(const struct reload *reload, const struct child *child,
     const struct worker_plan *next)
@@ -60,7 +50,7 @@ find_change(const struct reload *reload, const struct child *child,
 		roles[child->plan->role].program))
 		return WORKER_RESTARTED;
 	if (is_same(&child->plan->settings, &next->settings) &&
-	    !(reload->has_new_password && applies_password(next)))
+	    !(reload->has_new_password && plan_applies_password(next)))
 		return WORKER_UNCHANGED;
 	return child->state == CHILD_READY &&
 		live_settings_suffice(child->plan, next)
@@ -223,11 +213,8 @@ check_password_file(struct reload *reload, struct error *err)
 	const struct config *next = reload->next;
 
 	reload->password_mark = named_files_password_mark(next);
-	/* A restarted worker may have read a password that is gone again. */
 	reload->has_new_password = reload->password_mark != 0 &&
-	    (reload->password_mark != supervisor->password_mark ||
-		password_state_read(runtime_directory_path(supervisor->runtime))
-		    .needs_reload);
+	    reload->password_mark != supervisor->password_mark;
 	if (config_is(next, CONFIG_PASSWORD_FILE, "none") ||
 	    config_is_same(supervisor->config, next, CONFIG_PASSWORD_FILE) ||
 	    named_files_check_regular(

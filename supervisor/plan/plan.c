@@ -718,3 +718,12 @@ plan_close(struct plan *plan)
 		buffer_deinit(&plan->workers[i].settings);
 	mem_free(plan);
 }
+
+bool
+plan_applies_password(const struct worker_plan *plan)
+{
+	for (size_t i = 0; i < plan->file_count; i++)
+		if (plan->files[i].setting == CONFIG_PASSWORD_FILE)
+			return plan->role == WORKER_TCP;
+	return false;
+}

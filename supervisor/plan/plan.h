@@ -107,4 +107,7 @@ void plan_replace(struct plan *plan, struct plan *next);
 /* NULL is allowed. */
 void plan_close(struct plan *plan);
 
+/* Returns true for the worker that applies auth.password_file. */
+bool plan_applies_password(const struct worker_plan *plan);
+
 #endif

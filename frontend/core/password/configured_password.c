@@ -1,21 +1,25 @@
 #include "frontend/core/password/configured_password.h"
 
+#include <string.h>
 #include <unistd.h>
 
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/codec/append.h"
 #include "common/command/command.h"
+#include "common/command/system_keys.h"
 #include "common/ipc/password_state.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "common/lsm/view/view_reader.h"
 #include "common/os/file.h"
 #include "common/store/password_record.h"
+#include "common/worker/password_setting.h"
 #include "common/worker/settings.h"
 #include "frontend/access/configured_secret.h"
 #include "frontend/core/password/open_users.h"
 #include "frontend/core/password/password_hashes.h"
-#include "common/worker/password_setting.h"
+#include "frontend/core/password/password_history.h"
 #include "frontend/core/password/user_scan.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/session.h"
@@ -59,6 +63,7 @@ struct configured_password {
 	bool is_changed; /* the setting differs from the record */
 	struct password_hashes hashes;
 	struct password_record record;
+	struct buffer history; /* as of this step */
 	bool has_record;
 	bool is_record_unsaved;
 	int record_fd; /* -1 if the file could not be created */
@@ -147,7 +152,9 @@ read_user(struct configured_password *configured, struct stored_user *out)
 	struct entry entry;
 	bool is_found;
 
-	if (key_reader_get(&configured->reader, SYSTEM_DATABASE,
+	if (password_history_read(&configured->reader, &configured->history,
+		&ignored) != STATUS_OK ||
+	    key_reader_get(&configured->reader, SYSTEM_DATABASE,
 		user_key(name, memory), &entry, &is_found,
 		&ignored) != STATUS_OK)
 		return false;
@@ -195,25 +202,34 @@ is_current(struct configured_password *configured)
 	return false;
 }
 
+/* The configured user is written together with the history. */
 static void
 write_user(struct configured_password *configured,
     const struct stored_user *stored, const char *event)
 {
 	char memory[USER_KEY_BYTES_MAX];
-	struct command command = {.op = COMMAND_PUT,
-	    .database = SYSTEM_DATABASE,
-	    .flags =
-		stored->sequence == 0 ? COMMAND_IF_ABSENT : COMMAND_IF_SEQUENCE,
-	    .sequence = stored->sequence,
-	    .key = user_key(slice_of_string(stored->name), memory)};
+	struct command commands[] = {
+	    {.op = COMMAND_PUT,
+		.database = SYSTEM_DATABASE,
+		.flags = stored->sequence == 0 ? COMMAND_IF_ABSENT
+					       : COMMAND_IF_SEQUENCE,
+		.sequence = stored->sequence,
+		.key = user_key(slice_of_string(stored->name), memory)},
+	    {.op = COMMAND_PUT,
+		.database = SYSTEM_DATABASE,
+		.key = slice_of_string(PASSWORD_HISTORY_KEY)}};
+	size_t count = strcmp(stored->name, configured->name) == 0 ? 2 : 1;
 	struct buffer value = {0};
 	struct error ignored;
 
 	user_encode(stored->user, &value);
-	command.value = buffer_slice(&value);
+	commands[0].value = buffer_slice(&value);
+	password_history_add(
+	    &configured->history, buffer_slice(&configured->hashes.list));
+	commands[1].value = buffer_slice(&configured->history);
 	configured->write_event = event;
 	configured->is_writing =
-	    write_submit_group(configured->front->write_client, &command, 1,
+	    write_submit_group(configured->front->write_client, commands, count,
 		&configured->waiter, &ignored) == STATUS_OK;
 	if (!configured->is_writing)
 		note_failure(configured);
@@ -302,13 +318,15 @@ clear_other_users(struct configured_password *configured)
 static void
 compare(struct configured_password *configured)
 {
-	enum password_comparison comparison = !configured->has_record
-	    ? PASSWORD_IS_NOT_COMPARABLE
-	    : password_hashes_compare(&configured->hashes,
-		  recorded_hashes(configured, configured->name));
+	struct slice recorded = recorded_hashes(configured, configured->name);
+	enum password_comparison comparison = configured->has_record
+	    ? password_hashes_find(&configured->hashes, recorded)
+	    : PASSWORD_IS_NOT_COMPARABLE;
 
 	if (comparison == PASSWORD_COMPARISON_WAITS)
 		return;
+	if (comparison == PASSWORD_IS_SAME)
+		buffer_replace(&configured->hashes.list, recorded);
 	configured->is_changed = comparison == PASSWORD_IS_OTHER;
 	configured->phase = APPLYING;
 }
@@ -319,6 +337,54 @@ has_leftover_nopass(const struct user *user)
 {
 	return user != NULL && user->needs_no_password &&
 	    !user->admits_other_hosts;
+}
+
+/* Returns true if the user has lost the password that this node had before. */
+static bool
+is_outdated(
+    const struct configured_password *configured, const struct user *user)
+{
+	struct slice recorded = recorded_hashes(configured, configured->name);
+	struct slice hash;
+
+	if (configured->record.is_restored ||
+	    (recorded.size == 0 && buffer_size(&configured->record.user) > 0))
+		return false;
+	while (sized_take(&recorded, &hash))
+		if (user_find_secret(user, hash) != SIZE_MAX)
+			return false;
+	return true;
+}
+
+/* Returns false if the change is not to be applied, or not yet. */
+static bool
+check_history(struct configured_password *configured, const struct user *user)
+{
+	enum password_comparison comparison = is_outdated(configured, user)
+	    ? password_hashes_find(
+		  &configured->hashes, buffer_slice(&configured->history))
+	    : PASSWORD_IS_OTHER;
+
+	/* Another node has applied it, and it may have been replaced since. */
+	if (comparison == PASSWORD_IS_SAME) {
+		configured->is_changed = false;
+		loop_timer_start(configured->timer, 0);
+	}
+	return comparison != PASSWORD_IS_SAME &&
+	    comparison != PASSWORD_COMPARISON_WAITS;
+}
+
+/* Release 0.7.0 wrote neither a history nor which secret it had configured. */
+static void
+claim_old_password(
+    const struct configured_password *configured, struct user *user)
+{
+	struct slice recorded = recorded_hashes(configured, configured->name);
+
+	if (buffer_size(&configured->history) == 0 &&
+	    (recorded.size > 0 || configured->record.is_restored))
+		configured_secret_guess(
+		    user, recorded, buffer_slice(&configured->hashes.list));
 }
 
 static void
@@ -344,22 +410,26 @@ apply(struct configured_password *configured, struct stored_user *stored)
 	if (!is_current(configured))
 		return;
 	configured->state.verdict = PASSWORD_ACCEPTED;
-	if (configured->is_changed && !clear_other_users(configured))
+	if (configured->is_changed &&
+	    (!check_history(configured, stored->user) ||
+		!clear_other_users(configured)))
 		return;
 	if (stored->sequence == 0)
 		stored->user = user_create_default();
 	if (stored->user == NULL) {
 		note_failure(configured);
-	} else if (configured_secret_replace(stored->user, hashes,
-		       /* A backup of 0.7.0 does not mark its configured one. */
-		       configured->record.is_restored
-			   ? hashes
-			   : recorded_hashes(configured, configured->name))) {
+		return;
+	}
+	if (configured->is_changed)
+		claim_old_password(configured, stored->user);
+	if (configured_secret_replace(stored->user, hashes,
+		configured->record.is_restored
+		    ? hashes
+		    : recorded_hashes(configured, configured->name)))
 		write_user(configured, stored,
 		    has_users ? "password_applied" : "first_user");
-	} else {
+	else
 		configured->phase = TRACKING;
-	}
 }
 
 static void
@@ -597,6 +667,7 @@ configured_password_close(struct configured_password *configured)
 	loop_timer_close(configured->file_timer);
 	password_hashes_deinit(&configured->hashes);
 	password_record_deinit(&configured->record);
+	buffer_deinit(&configured->history);
 	if (configured->record_fd >= 0)
 		close(configured->record_fd);
 	open_users_deinit(&configured->open_users);

@@ -1,9 +1,9 @@
 #include "frontend/core/password/password_hashes.h"
 
 #include "common/codec/append.h"
+#include "common/codec/secret_line.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
-#include "common/codec/secret_line.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/worker/front.h"
 
@@ -35,26 +35,25 @@ fits_memory(const struct password_hashes *hashes, struct slice secrets,
 }
 
 enum password_comparison
-password_hashes_compare(struct password_hashes *hashes, struct slice recorded)
+password_hashes_find(struct password_hashes *hashes, struct slice secrets)
 {
 	/* As a login, so that this worker's first client needs no hash. */
-	const struct password_question question = {.secrets = recorded,
+	const struct password_question question = {.secrets = secrets,
 	    .is_login = true,
 	    .asked = secret_line_trim(buffer_slice(&hashes->password))};
 	struct buffer found = {0};
 	struct error ignored;
+	bool is_found;
 
-	if (recorded.size == 0)
+	if (secrets.size == 0)
 		return PASSWORD_IS_OTHER;
-	if (!fits_memory(hashes, recorded, &ignored))
+	if (!fits_memory(hashes, secrets, &ignored))
 		return PASSWORD_IS_NOT_COMPARABLE;
 	if (!ask(hashes, &question, &found))
 		return PASSWORD_COMPARISON_WAITS;
-	if (buffer_size(&found) > 0)
-		buffer_replace(&hashes->list, recorded);
+	is_found = buffer_size(&found) > 0;
 	buffer_deinit(&found);
-	return buffer_size(&hashes->list) > 0 ? PASSWORD_IS_SAME
-					      : PASSWORD_IS_OTHER;
+	return is_found ? PASSWORD_IS_SAME : PASSWORD_IS_OTHER;
 }
 
 static void

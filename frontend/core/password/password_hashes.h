@@ -31,7 +31,7 @@ struct password_hashes {
 
 enum password_comparison {
 	PASSWORD_COMPARISON_WAITS,
-	PASSWORD_IS_SAME, /* `list` is now the recorded one */
+	PASSWORD_IS_SAME,
 	PASSWORD_IS_OTHER,
 	PASSWORD_IS_NOT_COMPARABLE, /* that needs too much memory */
 };
@@ -40,9 +40,9 @@ enum password_comparison {
 void
 password_hashes_reset(struct password_hashes *hashes, struct buffer password);
 
-/* Compares the password with the hashes in the node's record. */
+/* Looks for the password in a list of stored secrets. */
 enum password_comparison
-password_hashes_compare(struct password_hashes *hashes, struct slice recorded);
+password_hashes_find(struct password_hashes *hashes, struct slice secrets);
 
 /*
  * Makes `list` the user's secrets that match the password, or new hashes where

@@ -2,10 +2,10 @@
 
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
+#include "common/codec/secret_line.h"
 #include "common/log/log.h"
 #include "common/worker/accepted_files.h"
 #include "frontend/access/secret.h"
-#include "common/codec/secret_line.h"
 #include "frontend/http/http_credentials.h"
 
 #define BYTES_MAX 4096u

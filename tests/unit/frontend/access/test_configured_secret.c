@@ -97,14 +97,26 @@ secret_that_was_also_added_stays(void)
 
 	(void)configure(&user, "one", NULL);
 	add(&user, "one");
-	add(&user, "two");
 	(void)configure(&user, "two", "one");
+	add(&user, "two");
 	(void)configure(&user, "three", "two");
 	add(&user, "token");
 	CU_ASSERT(has(user, "one") && has(user, "two") && has(user, "three"));
 	user_encode(user, &entry);
 	golden_compare("user-secret-sources", buffer_slice(&entry));
 	buffer_deinit(&entry);
+	user_close(user);
+}
+
+static void
+secret_that_was_added_before_is_replaced(void)
+{
+	struct user *user = user_create();
+
+	add(&user, "one");
+	(void)configure(&user, "one", NULL);
+	(void)configure(&user, "two", "one");
+	CU_ASSERT(!has(user, "one") && has(user, "two"));
 	user_close(user);
 }
 
@@ -144,6 +156,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(only_the_configured_secret_is_replaced),
 	    SUITE_CASE(secret_that_was_also_added_stays),
+	    SUITE_CASE(secret_that_was_added_before_is_replaced),
 	    SUITE_CASE(record_decides_only_if_the_entry_marks_nothing),
 	    SUITE_CASE(
 		other_hosts_stay_admitted_until_nopass_is_set_or_removed),
