@@ -12,9 +12,16 @@
 #define VALUE_OVERHEAD_BYTES 48U
 #define ELEMENT_STEPS 16U
 
+/* The first row that has a value. Rows come in no fixed order. */
+struct first_source {
+	struct row_position position;
+	struct value_source source;
+};
+
 struct distinct_value {
 	struct named named;
 	struct distinct_value *next;
+	struct first_source first[]; /* one, if keeps_sources() */
 };
 
 static const char *const reducer_names[] = {"count", "count_distinct", "sum",
@@ -93,22 +100,37 @@ add_number(enum reducer_kind kind, struct reduction *reduction, double number)
 	}
 }
 
+static bool
+keeps_sources(const struct reducer *reducer, const struct row *row)
+{
+	return reducer->kind == REDUCE_TOLIST && query_loads_arrays(row->query);
+}
+
 static void
 add_distinct(struct reducer *reducer, struct reduction *reduction,
-    unsigned group, struct row_value input, struct query_budget *budget)
+    unsigned group, struct row_value input, const struct row *row)
 {
+	const struct first_source first = {row->position, input.source};
+	bool has_source = keeps_sources(reducer, row);
+	size_t size =
+	    sizeof(struct distinct_value) + has_source * sizeof(first);
 	struct distinct_value *value;
 	struct slice bytes;
 
 	buffer_clear(&reducer->bytes, SIZE_MAX);
 	row_value_append_identity(&reducer->bytes, input);
 	bytes = buffer_slice(&reducer->bytes);
-	if (name_table_find(&reducer->distinct, group, bytes) != NULL ||
+	value = name_table_find(&reducer->distinct, group, bytes);
+	if (value != NULL && has_source &&
+	    row_position_compare(first.position, value->first->position) < 0)
+		*value->first = first;
+	if (value != NULL ||
 	    !budget_charge(
-		budget, sizeof(*value) + bytes.size + VALUE_OVERHEAD_BYTES))
+		row->query->budget, size + bytes.size + VALUE_OVERHEAD_BYTES))
 		return;
-	value =
-	    name_table_add(&reducer->distinct, group, bytes, sizeof(*value));
+	value = name_table_add(&reducer->distinct, group, bytes, size);
+	if (has_source)
+		*value->first = first;
 	value->next = reduction->values;
 	reduction->values = value;
 	reduction->count++;
@@ -198,12 +220,13 @@ add_to_quantile(
 
 static void
 add_element(struct reducer *reducer, struct reduction *reduction,
-    unsigned group, struct row_value element, struct query_budget *budget)
+    unsigned group, struct row_value element, const struct row *row)
 {
+	struct query_budget *budget = row->query->budget;
 	double number;
 
 	if (reducer->kind == REDUCE_TOLIST)
-		add_distinct(reducer, reduction, group, element, budget);
+		add_distinct(reducer, reduction, group, element, row);
 	else if (reducer->kind == REDUCE_RANDOM_SAMPLE)
 		add_to_sample(reducer, reduction, element, budget);
 	else if (!row_value_to_number(&element, &number))
@@ -232,7 +255,7 @@ reduction_add(struct reducer *reducer, struct reduction *reduction,
 	case REDUCE_COUNT_DISTINCT:
 	case REDUCE_COUNT_DISTINCTISH:
 		if (value.kind != ROW_MISSING)
-			add_distinct(reducer, reduction, group, value, budget);
+			add_distinct(reducer, reduction, group, value, row);
 		break;
 	case REDUCE_SUM:
 	case REDUCE_MIN:
@@ -250,42 +273,58 @@ reduction_add(struct reducer *reducer, struct reduction *reduction,
 	case REDUCE_RANDOM_SAMPLE:
 		while (row_value_take_element(&value, &element) &&
 		    budget_yield(budget, ELEMENT_STEPS))
-			add_element(reducer, reduction, group, element, budget);
+			add_element(reducer, reduction, group, element, row);
 		break;
 	}
+}
+
+static struct row_value
+decode_distinct(const struct distinct_value *value)
+{
+	struct slice encoded = value->named.name;
+
+	return row_value_take(&encoded);
 }
 
 /* Numbers come first, and texts by their encoding. `context` is the budget. */
 static int
 compare_encoded(const void *a, const void *b, void *context)
 {
-	struct slice encoded[] = {
-	    *(const struct slice *)a, *(const struct slice *)b};
-	struct row_value x = row_value_take(&encoded[0]);
-	struct row_value y = row_value_take(&encoded[1]);
+	const struct distinct_value *left = *(struct distinct_value *const *)a;
+	const struct distinct_value *right = *(struct distinct_value *const *)b;
+	struct row_value x = decode_distinct(left);
+	struct row_value y = decode_distinct(right);
 
 	(void)budget_yield(context, ELEMENT_STEPS);
 	if (x.kind != ROW_NUMBER || y.kind != ROW_NUMBER)
-		return query_compare_keys(a, b);
+		return slice_compare(left->named.name, right->named.name);
 	return number_to_order(x.number) < number_to_order(y.number) ? -1 : 1;
 }
 
 static struct row_value
-list_distinct(const struct reduction *reduction, struct row *row)
+list_distinct(
+    struct reducer *reducer, const struct reduction *reduction, struct row *row)
 {
 	struct scope *scope = &row->scope;
-	struct slice *sorted =
+	const struct distinct_value **sorted =
 	    mem_new_array(reduction->count + 1, sizeof(*sorted));
 	struct buffer list = {0};
 	size_t count = 0;
 
 	for (const struct distinct_value *value = reduction->values;
 	     value != NULL; value = value->next)
-		sorted[count++] = value->named.name;
+		sorted[count++] = value;
 	qsort_r(sorted, count, sizeof(*sorted), compare_encoded,
 	    row->query->budget);
-	for (size_t i = 0; i < count; i++)
-		scope_append(scope, &list, sorted[i]);
+	for (size_t i = 0; i < count; i++) {
+		struct row_value value = decode_distinct(sorted[i]);
+
+		if (keeps_sources(reducer, row))
+			value.source = sorted[i]->first->source;
+		buffer_clear(&reducer->bytes, SIZE_MAX);
+		row_value_append(&reducer->bytes, value);
+		scope_append(scope, &list, buffer_slice(&reducer->bytes));
+	}
 	mem_free(sorted);
 	return row_value_of_list(scope_finish(scope, &list));
 }
@@ -365,7 +404,7 @@ reduction_result(
 	    kind == REDUCE_COUNT_DISTINCTISH)
 		return row_value_of_number(count);
 	if (kind == REDUCE_TOLIST)
-		return list_distinct(reduction, row);
+		return list_distinct(reducer, reduction, row);
 	if (kind == REDUCE_RANDOM_SAMPLE)
 		return list_sample(reducer, reduction, &row->scope);
 	if (kind == REDUCE_STDDEV)

@@ -9,6 +9,10 @@
 
 #define SCORE_NAME "__score"
 
+_Static_assert(
+    SEGMENT_DOCUMENTS_MAX - 1 <= UINT16_MAX && PROPERTIES_MAX <= UINT16_MAX,
+    "struct value_source has 16 bits for each");
+
 static struct row_value
 get_property(struct scope *scope, unsigned slot)
 {
@@ -286,13 +290,26 @@ load(struct row *row, struct property *property)
 	return row_value_missing();
 }
 
+static struct value_source
+find_source(const struct row *row, unsigned slot)
+{
+	if (row->properties[slot].origin != PROPERTY_FIELD ||
+	    !query_loads_arrays(row->query))
+		return (struct value_source){0};
+	return (struct value_source){.part = row->hit.ref.part,
+	    .doc = (uint16_t)row->hit.ref.doc,
+	    .property = (uint16_t)(slot + 1)};
+}
+
 struct row_value
 row_get(struct row *row, unsigned slot)
 {
 	struct property *property = &row->properties[slot];
 
-	if (property->value.kind == ROW_UNLOADED)
+	if (property->value.kind == ROW_UNLOADED) {
 		property->value = load(row, property);
+		property->value.source = find_source(row, slot);
+	}
 	if (property->value.text.size == 0)
 		return property->value;
 	/* The caller may copy the value, and do so for thousands of keys. */
@@ -376,26 +393,42 @@ has_property(const void *context, struct slice name)
 	return find_visible(context, name) != NULL;
 }
 
-/* From dialect 3 on, steps use a path's first match, and replies show all. */
+/* Returns a value with a source as the array of its field's matches. */
 static struct row_value
-get_shown(struct row *row, unsigned slot)
+show_matches(struct row *row, struct row_value value)
 {
-	const struct property *property = &row->properties[slot];
+	struct value_source source = value.source;
 	struct slice matches;
 
-	if (property->origin != PROPERTY_FIELD || !property->is_listed ||
-	    !query_loads_arrays(row->query) ||
-	    (property->is_of_group && property->value.kind == ROW_MISSING))
-		return row_get(row, slot);
-	return snapshot_load(row->hits->snapshot, row->hit.ref, property->field,
-		   true, &matches) != LOADED_NOTHING
+	if (source.property == 0)
+		return value;
+	return budget_yield(row->query->budget, BUDGET_LOOKUP_STEPS) &&
+		snapshot_load(row->hits->snapshot,
+		    (struct doc_ref){source.part, source.doc},
+		    row->properties[source.property - 1].field, true,
+		    &matches) != LOADED_NOTHING
 	    ? row_value_of_text(matches)
 	    : row_value_missing();
 }
 
+static struct row_value
+get_shown(struct row *row, unsigned slot)
+{
+	const struct property *property = &row->properties[slot];
+	struct row_value value = property->value;
+
+	/* The first match is not read if no step has needed it. */
+	if (value.kind == ROW_UNLOADED)
+		value.source = find_source(row, slot);
+	if (value.source.property == 0 ||
+	    (property->is_of_group && value.kind == ROW_MISSING))
+		return row_get(row, slot);
+	return show_matches(row, value);
+}
+
 /* Writes RESP2, from which RESP3 differs only in its null. */
 static void
-write_value(struct search_reply *reply, struct row_value value)
+write_value(struct row *row, struct search_reply *reply, struct row_value value)
 {
 	char memory[FIELD_NUMBER_BYTES];
 	struct row_value element;
@@ -411,10 +444,12 @@ write_value(struct search_reply *reply, struct row_value value)
 		     row_value_take_element(&rest, &element);)
 			count++;
 		resp_write_array(&reply->bytes, count);
-		while (row_value_take_element(&value, &element) &&
-		    reply_reserve(reply, element.text.size))
-			resp_write_bulk(
-			    &reply->bytes, row_value_to_text(&element, memory));
+		while (row_value_take_element(&value, &element)) {
+			element = show_matches(row, element);
+			if (!reply_reserve(reply, element.text.size))
+				return;
+			write_value(row, reply, element);
+		}
 	}
 }
 
@@ -433,7 +468,7 @@ row_write(struct row *row, struct search_reply *reply)
 			reply, property->name.size + value.text.size))
 			continue;
 		resp_write_bulk(&reply->bytes, property->name);
-		write_value(reply, value);
+		write_value(row, reply, value);
 		reply->pair_count++;
 	}
 	if (row->loads_all && !row->is_grouped)

@@ -42,6 +42,14 @@ struct row_position {
 	uint64_t sequence;
 };
 
+static inline int
+row_position_compare(struct row_position a, struct row_position b)
+{
+	if (a.rank != b.rank)
+		return a.rank < b.rank ? -1 : 1;
+	return (a.sequence > b.sequence) - (a.sequence < b.sequence);
+}
+
 struct row {
 	struct scope scope; /* its memory lasts until row_clear() */
 	const struct query *query;

@@ -16,16 +16,15 @@ struct group_key {
 struct row_group {
 	struct named named; /* by the values of its keys */
 	struct row_position first;
-	struct doc_ref first_document; /* whose matches a loaded key shows */
-	struct reduction reductions[];
+	struct reduction reductions[]; /* followed by key_sources() */
 };
 
-static int
-compare_positions(struct row_position a, struct row_position b)
+/* Returns the sources of the group's keys in its first row. */
+static struct value_source *
+key_sources(const struct row_grouper *grouper, struct row_group *group)
 {
-	if (a.rank != b.rank)
-		return a.rank < b.rank ? -1 : 1;
-	return (a.sequence > b.sequence) - (a.sequence < b.sequence);
+	return (
+	    struct value_source *)&group->reductions[grouper->reducer_count];
 }
 
 static int
@@ -33,7 +32,7 @@ compare_groups(const void *a, const void *b, void *context)
 {
 	const struct row_group *x = *(struct row_group *const *)a;
 	const struct row_group *y = *(struct row_group *const *)b;
-	int order = compare_positions(x->first, y->first);
+	int order = row_position_compare(x->first, y->first);
 
 	/* The elements of one row's list begin several groups. */
 	return order != 0 ? order : slice_compare(x->named.name, y->named.name);
@@ -108,8 +107,9 @@ find_group(struct row_grouper *grouper, struct row *row)
 {
 	struct slice key = buffer_slice(&grouper->bytes);
 	struct row_group *group = name_table_find(&grouper->groups, 0, key);
-	size_t size =
-	    sizeof(*group) + grouper->reducer_count * sizeof(struct reduction);
+	size_t size = sizeof(*group) +
+	    grouper->reducer_count * sizeof(struct reduction) +
+	    grouper->key_count * sizeof(struct value_source);
 
 	if (group != NULL)
 		return group;
@@ -160,9 +160,11 @@ row_grouper_add(struct row_grouper *grouper, struct row *row)
 	(void)budget_yield(row->query->budget,
 	    grouper->reducer_count + buffer_size(&grouper->bytes) / 16);
 	group = find_group(grouper, row);
-	if (compare_positions(row->position, group->first) <= 0) {
+	if (row_position_compare(row->position, group->first) <= 0) {
 		group->first = row->position;
-		group->first_document = row->hit.ref;
+		for (size_t i = 0; i < grouper->key_count; i++)
+			key_sources(grouper, group)[i] =
+			    grouper->keys[i].element.source;
 	}
 	for (size_t i = 0; i < grouper->reducer_count; i++)
 		reduction_add(&grouper->reducers[i], &group->reductions[i],
@@ -177,19 +179,22 @@ row_grouper_next(struct row_grouper *grouper, struct row *row)
 {
 	struct row_group **next = top_list_next(&grouper->order);
 	unsigned slot = grouper->first_column;
-	const struct row_group *group;
+	struct row_group *group;
 	struct slice keys;
 
 	if (next == NULL)
 		return false;
 	group = *next;
 	keys = group->named.name;
-	for (size_t i = 0; i < grouper->key_count; i++)
-		row->properties[slot++].value = row_value_take(&keys);
+	for (size_t i = 0; i < grouper->key_count; i++) {
+		struct row_value *key = &row->properties[slot++].value;
+
+		*key = row_value_take(&keys);
+		key->source = key_sources(grouper, group)[i];
+	}
 	for (size_t i = 0; i < grouper->reducer_count; i++)
 		row->properties[slot++].value = reduction_result(
 		    &grouper->reducers[i], &group->reductions[i], row);
-	row->hit.ref = group->first_document;
 	row->position = (struct row_position){.rank = grouper->order.yielded};
 	return true;
 }

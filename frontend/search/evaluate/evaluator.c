@@ -57,6 +57,8 @@ evaluate_operand(const struct expression *operand, struct scope *scope)
 {
 	struct row_value value = evaluator_run(operand, scope);
 
+	/* A function's result is a new value, even if it equals its operand. */
+	value.source = (struct value_source){0};
 	if (value.kind == ROW_LIST)
 		scope_fail(
 		    scope, "ERR only `exists` and conditions take a list");

@@ -16,10 +16,21 @@ enum row_value_kind {
 	ROW_MISSING,
 };
 
+/*
+ * The field of a JSON document whose first match a value is. From dialect 3 on,
+ * steps use that match, and a reply shows all of them.
+ */
+struct value_source {
+	uint32_t part; /* with `doc`, a struct doc_ref */
+	uint16_t doc;
+	uint16_t property; /* its slot plus 1; 0: the value is shown as it is */
+};
+
 struct row_value {
 	enum row_value_kind kind;
 	double number;
 	struct slice text; /* of a number: as the document has it, or empty */
+	struct value_source source;
 };
 
 static inline struct row_value
@@ -68,7 +79,8 @@ bool row_value_take_element(struct row_value *rest, struct row_value *out);
 void row_value_append(struct buffer *out, struct row_value value);
 
 /*
- * The same without a number's spelling, so that equal values give equal bytes.
+ * Encodes a value without its source and a number's spelling, so that equal
+ * values give equal bytes.
  */
 void row_value_append_identity(struct buffer *out, struct row_value value);
 

@@ -149,6 +149,7 @@ class Pipeline:
                             *("@" + name for name in self.loaded)]
         self.rows = [self.load(key, row) for key, row in rows.items()]
         self.group_columns: list[str] = []
+        self.stored = {"n", "kind", "title"}  # columns with values of documents
         columns = ["n", "kind"]
         if self.folds_title:
             self.filter("exists(@title) || 1", lambda row: True)
@@ -207,6 +208,8 @@ class Pipeline:
         for reducer in self.chance.sample(list(REDUCERS), 3):
             name = "r%d" % len(self.group_columns)
             self.group_columns.append(name)
+            if reducer[0] in ("TOLIST", "RANDOM_SAMPLE", "FIRST_VALUE"):
+                self.stored.add(name)
             self.words += ["REDUCE", *reducer, "AS", name]
             for row, members in zip(self.rows, groups.values()):
                 row[name] = REDUCERS[reducer](members)
@@ -231,8 +234,10 @@ class Pipeline:
 
     def first_match(self, name: str, value: Any) -> Any:
         """Takes a value of the reply out of the array of its matches."""
-        if not self.shows_arrays or name not in self.loaded[1:] or not value:
+        if not self.shows_arrays or name not in self.stored or not value:
             return value
+        if isinstance(value, list):
+            return [self.first_match(name, element) for element in value]
         (match,) = json.loads(value)
         return match if match is None else str(match).encode()
 
