@@ -5,6 +5,40 @@
 #include "frontend/search/text/word_reader.h"
 #include "frontend/search/text/words.h"
 
+/* A word or a tag, as the query or PARAMS gives it. */
+struct operand {
+	struct slice text;
+	bool is_parameter;
+	bool is_suffix;
+	bool is_prefix;
+	unsigned edits; /* of a fuzzy word; else 0 */
+};
+
+static void
+take_operand(struct lexer *lexer, struct operand *operand)
+{
+	operand->is_parameter = lexer_accept(lexer, "$");
+	operand->text = operand->is_parameter ? lexer_take_parameter(lexer)
+					      : lexer_take_value(lexer);
+}
+
+/*
+ * Redis removes the escapes of a parameter, so some clients add them. Others
+ * pass `a\-b` to find that very text. Such a parameter matches both ways: this
+ * changes the operand to its second spelling, or returns false if it has none.
+ */
+static bool
+unescape_parameter(struct lexer *lexer, struct operand *operand)
+{
+	if (!operand->is_parameter || !words_is_escaped(operand->text))
+		return false;
+	buffer_replace(&lexer->token, operand->text);
+	words_unescape(&lexer->token);
+	operand->text = buffer_slice(&lexer->token);
+	operand->is_parameter = false;
+	return true;
+}
+
 static struct query_term *
 create_term(
     struct lexer *lexer, enum term_kind kind, struct slice text, bool folds)
@@ -77,21 +111,6 @@ parse_wildcard(struct lexer *lexer, bool folds)
 	/* Only the empty pattern finds the empty values of INDEXEMPTY. */
 	return create_term(lexer, pattern.size > 0 ? TERM_PATTERN : TERM_EXACT,
 	    pattern, folds);
-}
-
-static struct query_term *
-parse_fuzzy(struct lexer *lexer)
-{
-	struct query_term *term;
-	unsigned edits = 0;
-
-	while (edits < TERM_EDITS_MAX && lexer_accept(lexer, "%"))
-		edits++;
-	term = create_term(lexer, TERM_FUZZY, lexer_take_value(lexer), true);
-	term->edits = edits;
-	while (edits-- > 0)
-		lexer_expect(lexer, "%");
-	return term;
 }
 
 static void
@@ -217,7 +236,7 @@ split_chinese(struct lexer *lexer, const struct field_mask *mask,
 	struct slice rest;
 	struct slice word;
 
-	/* The token has lost its escapes, and a parameter needs none. */
+	/* Every byte of the text is literal. */
 	words_escape(text, &escaped);
 	rest = text = buffer_slice(&escaped);
 	while (budget_yield(lexer->query->budget, 1) &&
@@ -240,16 +259,76 @@ split_chinese(struct lexer *lexer, const struct field_mask *mask,
 	    : first;
 }
 
+/* For a fuzzy word or a wildcard. */
+static struct query_node *
+create_inexact_node(
+    struct lexer *lexer, struct query_term *term, const struct field_mask *mask)
+{
+	/* Each is compared with single words, and so with one character. */
+	if (lexer->query->analyzer->is_chinese && words_has_han(term->text))
+		budget_fail(lexer->query->budget,
+		    "ERR a fuzzy word or a wildcard cannot have Han characters "
+		    "in a Chinese index");
+	return create_text_node(lexer, term, mask);
+}
+
+static struct query_node *
+create_spelling_node(struct lexer *lexer, const struct operand *word,
+    const struct field_mask *mask)
+{
+	if (word->edits > 0) {
+		struct query_term *term =
+		    create_term(lexer, TERM_FUZZY, word->text, true);
+
+		term->edits = word->edits;
+		return create_inexact_node(lexer, term, mask);
+	}
+	if (lexer->query->analyzer->is_chinese && word->text.size > 0)
+		return split_chinese(
+		    lexer, mask, word->text, word->is_suffix, word->is_prefix);
+	return create_text_node(lexer,
+	    create_word(lexer, word->text, word->is_suffix, word->is_prefix),
+	    mask);
+}
+
+/* Returns NULL for a stop word. */
+static struct query_node *
+create_word_node(
+    struct lexer *lexer, struct operand word, const struct field_mask *mask)
+{
+	struct query_node *node = create_spelling_node(lexer, &word, mask);
+	struct query_node *other;
+
+	if (node == NULL || !unescape_parameter(lexer, &word))
+		return node;
+	other = create_spelling_node(lexer, &word, mask);
+	if (other == NULL)
+		return NULL;
+	node->next = other;
+	return query_node_create(lexer->query, NODE_OR, node);
+}
+
 static struct query_node *
 parse_word(struct lexer *lexer, const struct field_mask *mask, bool is_suffix)
 {
-	struct slice text = lexer_take_value(lexer);
-	bool is_prefix = text_take(&lexer->rest, "*");
+	struct operand word = {.is_suffix = is_suffix};
 
-	return lexer->query->analyzer->is_chinese && text.size > 0
-	    ? split_chinese(lexer, mask, text, is_suffix, is_prefix)
-	    : create_text_node(
-		  lexer, create_word(lexer, text, is_suffix, is_prefix), mask);
+	take_operand(lexer, &word);
+	word.is_prefix = text_take(&lexer->rest, "*");
+	return create_word_node(lexer, word, mask);
+}
+
+static struct query_node *
+parse_fuzzy(struct lexer *lexer, const struct field_mask *mask)
+{
+	struct operand word = {0};
+
+	while (word.edits < TERM_EDITS_MAX && lexer_accept(lexer, "%"))
+		word.edits++;
+	take_operand(lexer, &word);
+	for (unsigned i = 0; i < word.edits; i++)
+		lexer_expect(lexer, "%");
+	return create_word_node(lexer, word, mask);
 }
 
 struct query_node *
@@ -265,15 +344,11 @@ parse_text(struct lexer *lexer, const struct field_mask *mask)
 			slice_starts_with(lexer->rest, slice_of_string("$"))
 		    ? parse_word(lexer, mask, true)
 		    : query_node_create(lexer->query, NODE_ALL, NULL);
-	term = next == '%' ? parse_fuzzy(lexer) : parse_wildcard(lexer, true);
-	if (term == NULL)
-		return parse_word(lexer, mask, false);
-	/* Each is compared with single words, and so with one character. */
-	if (lexer->query->analyzer->is_chinese && words_has_han(term->text))
-		budget_fail(lexer->query->budget,
-		    "ERR a fuzzy word or a wildcard cannot have Han characters "
-		    "in a Chinese index");
-	return create_text_node(lexer, term, mask);
+	if (next == '%')
+		return parse_fuzzy(lexer, mask);
+	term = parse_wildcard(lexer, true);
+	return term != NULL ? create_inexact_node(lexer, term, mask)
+			    : parse_word(lexer, mask, false);
 }
 
 /* Consumes text up to `|`, `}` or `*`, and leaves out the blanks at its end. */
@@ -298,31 +373,44 @@ take_bare_tag(struct lexer *lexer)
 	return slice_of(rest.data, size);
 }
 
-static struct query_term *
-parse_tag(struct lexer *lexer, const struct index_field *field)
+static void
+add_tag(struct query_node *node, struct query_term *term)
 {
-	bool folds = (field->flags & FIELD_CASESENSITIVE) == 0;
-	bool is_suffix = lexer_accept(lexer, "*");
-	struct query_term *term =
-	    is_suffix ? NULL : parse_wildcard(lexer, folds);
-	struct slice text;
+	term->next = node->terms;
+	node->terms = term;
+}
 
-	if (term != NULL)
-		return term;
+static void
+parse_tag(struct lexer *lexer, struct query_node *node)
+{
+	bool folds = (node->field->flags & FIELD_CASESENSITIVE) == 0;
+	struct operand tag = {.is_suffix = lexer_accept(lexer, "*")};
+	struct query_term *wildcard =
+	    tag.is_suffix ? NULL : parse_wildcard(lexer, folds);
+
+	if (wildcard != NULL) {
+		add_tag(node, wildcard);
+		return;
+	}
 	if (slice_starts_with(lexer->rest, slice_of_string("$"))) {
-		text = lexer_take_value(lexer);
+		take_operand(lexer, &tag);
 	} else {
 		buffer_replace(&lexer->token,
 		    lexer_quoted_size(lexer->rest) > 0
 			? lexer_take_quoted(lexer)
 			: take_bare_tag(lexer));
 		words_unescape(&lexer->token);
-		text = buffer_slice(&lexer->token);
+		tag.text = buffer_slice(&lexer->token);
 	}
-	if (text.size == 0)
-		(void)lexer_require(lexer, field, FIELD_TAG, FIELD_INDEXEMPTY);
-	return create_affix(
-	    lexer, text, is_suffix, text_take(&lexer->rest, "*"), folds);
+	if (tag.text.size == 0)
+		(void)lexer_require(
+		    lexer, node->field, FIELD_TAG, FIELD_INDEXEMPTY);
+	tag.is_prefix = text_take(&lexer->rest, "*");
+	do
+		add_tag(node,
+		    create_affix(
+			lexer, tag.text, tag.is_suffix, tag.is_prefix, folds));
+	while (unescape_parameter(lexer, &tag));
 }
 
 struct query_node *
@@ -334,12 +422,9 @@ parse_tags(struct lexer *lexer, const struct index_field *field)
 	if (!lexer_require(lexer, field, FIELD_TAG, 0))
 		return NULL;
 	node->field = field;
-	do {
-		struct query_term *term = parse_tag(lexer, field);
-
-		term->next = node->terms;
-		node->terms = term;
-	} while (lexer_accept(lexer, "|"));
+	do
+		parse_tag(lexer, node);
+	while (lexer_accept(lexer, "|"));
 	lexer_expect(lexer, "}");
 	return node;
 }

@@ -153,8 +153,8 @@ lexer_find_parameter(struct lexer *lexer, struct slice name)
 	return name;
 }
 
-static struct slice
-take_parameter(struct lexer *lexer)
+struct slice
+lexer_take_parameter(struct lexer *lexer)
 {
 	return lexer_find_parameter(lexer, lexer_take_name(lexer));
 }
@@ -163,7 +163,7 @@ struct slice
 lexer_take_value(struct lexer *lexer)
 {
 	return lexer_accept(lexer, "$")
-	    ? take_parameter(lexer)
+	    ? lexer_take_parameter(lexer)
 	    : take_token(lexer, lexer_term_size(lexer->rest));
 }
 
@@ -208,7 +208,7 @@ lexer_take_number(struct lexer *lexer)
 
 	if (is_negated || lexer_accept(lexer, "$") ||
 	    lexer_accept(lexer, "+$")) {
-		text = take_parameter(lexer);
+		text = lexer_take_parameter(lexer);
 	} else {
 		while (text.size < start.size &&
 		    is_number_byte(text.data[text.size]))

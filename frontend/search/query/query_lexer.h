@@ -41,6 +41,9 @@ struct slice lexer_take_name(struct lexer *lexer);
 /* Returns the value that PARAMS gives to this name. */
 struct slice lexer_find_parameter(struct lexer *lexer, struct slice name);
 
+/* Consumes the name after a `$`, and returns that parameter's value. */
+struct slice lexer_take_parameter(struct lexer *lexer);
+
 /* Consumes a word, a number or a parameter, and returns its value. */
 struct slice lexer_take_value(struct lexer *lexer);
 

@@ -123,6 +123,21 @@ words_unescape(struct buffer *text)
 	unescape_from(text, 0);
 }
 
+bool
+words_is_escaped(struct slice text)
+{
+	bool has_escape = false;
+
+	for (size_t i = 0; i < text.size; i++) {
+		if (text.data[i] != '\\')
+			continue;
+		if (!is_escape(text_behind(text, i++)))
+			return false;
+		has_escape = true;
+	}
+	return has_escape;
+}
+
 void
 words_escape(struct slice text, struct buffer *out)
 {

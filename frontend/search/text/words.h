@@ -30,6 +30,9 @@ void words_raise(struct slice text, struct buffer *out);
 /* Removes the backslashes that escape a separator. */
 void words_unescape(struct buffer *text);
 
+/* Returns true if the text has escapes, and no backslash besides. */
+bool words_is_escaped(struct slice text);
+
 /* Appends the text with a backslash before each ASCII separator. */
 void words_escape(struct slice text, struct buffer *out);
 

@@ -74,8 +74,9 @@ class Conditions:
         return self.dialect > 1 and self.chance.random() < probability
 
     def term(self, text: str) -> str:
-        return self.parameter(text) if self.uses_newer_syntax(0.1) else \
-            escape(text)
+        if self.uses_newer_syntax(0.1):
+            return self.parameter(self.chance.choice((text, escape(text))))
+        return escape(text)
 
     def number(self, value: float) -> str:
         return self.parameter(str(value)) if self.uses_newer_syntax(0.1) else \
