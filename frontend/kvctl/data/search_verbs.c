@@ -1,7 +1,10 @@
 /* kvctl search, and index create, show and drop. */
+#include <inttypes.h>
+
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/base64.h"
+#include "common/codec/decimal.h"
 #include "common/document/document_value.h"
 #include "frontend/kvctl/cli/field.h"
 #include "frontend/kvctl/cli/output.h"
@@ -260,18 +263,33 @@ print_hit(struct slice hit)
 	buffer_deinit(&key);
 }
 
+/* Prints the hits, and a note on stderr if the query has more. */
 static void
-print_hits(struct slice result)
+print_result(const struct kvctl *kvctl, struct slice result)
 {
 	struct document_cursor members = document_items(result);
 	struct document_cursor hits;
 	struct document_item item;
+	int64_t shown = 0;
+	int64_t total = 0;
 
-	(void)document_advance(&members, 1);
+	if (kvctl->is_json)
+		output_json_text(result);
+	(void)document_next(&members, &item);
+	(void)decimal_parse(item.value, &total);
 	(void)document_next(&members, &item);
 	hits = document_items(item.value);
-	while (document_next(&hits, &item))
-		print_hit(item.value);
+	for (; document_next(&hits, &item); shown++)
+		if (!kvctl->is_json)
+			print_hit(item.value);
+	if (shown == total)
+		return;
+	/* The note follows the hits if both streams go to one file. */
+	fflush(stdout);
+	(void)kvctl_say(EXIT_DONE,
+	    "note: showing %" PRId64 " of %" PRId64
+	    " hits; use --limit and --position for the others",
+	    shown, total);
 }
 
 static enum exit_code
@@ -286,10 +304,8 @@ run_search(const struct kvctl *kvctl, const struct json_query *query)
 	    !json_hits_append(
 		&hits, buffer_slice(&call.reply), buffer_slice(&query->format)))
 		code = kvctl_say(EXIT_REFUSED, "the node's reply is malformed");
-	if (code == EXIT_DONE && kvctl->is_json)
-		output_json_text(buffer_slice(&hits));
-	else if (code == EXIT_DONE)
-		print_hits(buffer_slice(&hits));
+	if (code == EXIT_DONE)
+		print_result(kvctl, buffer_slice(&hits));
 	buffer_deinit(&hits);
 	buffer_deinit(&call.reply);
 	return code;
