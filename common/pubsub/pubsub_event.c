@@ -86,6 +86,7 @@ decode(struct slice bytes, struct pubsub_event *out)
 	    [PUBSUB_NOTICE] = 0,
 	    [PUBSUB_LOST] = 1,
 	    [PUBSUB_TOTAL] = 0,
+	    [PUBSUB_HELD] = 0,
 	};
 	uint8_t type;
 	uint8_t detail;
@@ -165,12 +166,23 @@ bool
 pubsub_stream_send(
     struct stream *stream, struct slice message, bool *has_lost_all)
 {
+	return pubsub_stream_send_held(stream, message, 0, has_lost_all);
+}
+
+bool
+pubsub_stream_send_held(struct stream *stream, struct slice message,
+    uint64_t arrived_ns, bool *has_lost_all)
+{
 	if (message.size > PUBSUB_EVENT_BYTES_MAX ||
 	    stream_output_waiting(stream) > PUBSUB_WAITING_BYTES_MAX) {
 		report_loss(stream, message, has_lost_all);
 		return false;
 	}
 	*has_lost_all = false;
+	if (arrived_ns != 0)
+		pubsub_event_append(stream_output(stream),
+		    &(struct pubsub_event){
+			.type = PUBSUB_HELD, .number = arrived_ns});
 	buffer_append_slice(stream_output(stream), message);
 	return true;
 }

@@ -51,6 +51,11 @@ enum pubsub_event_type {
 	PUBSUB_LOST = 5,
 	/* struct pubsub_total: the number, and a text of three u64 */
 	PUBSUB_TOTAL = 6,
+	/*
+	 * From the replicator to a worker: the next event was held back. The
+	 * number is when it reached this node, in monotonic nanoseconds.
+	 */
+	PUBSUB_HELD = 7,
 };
 
 struct pubsub_event {
@@ -109,6 +114,10 @@ void pubsub_stream_read(struct stream *stream,
  */
 bool pubsub_stream_send(
     struct stream *stream, struct slice message, bool *has_lost_all);
+
+/* Like pubsub_stream_send(), after a PUBSUB_HELD unless the time is 0. */
+bool pubsub_stream_send_held(struct stream *stream, struct slice message,
+    uint64_t arrived_ns, bool *has_lost_all);
 
 /* Sends changes. */
 void pubsub_stream_send_counts(struct stream *stream, struct slice changes);

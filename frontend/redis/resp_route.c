@@ -11,6 +11,7 @@
 #include "frontend/redis/commands/resp_prefix.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_transaction.h"
+#include "frontend/redis/pubsub/resp_messages.h"
 #include "frontend/redis/reply_estimate.h"
 #include "frontend/redis/resp_exec.h"
 #include "frontend/redis/resp_pipeline.h"
@@ -315,5 +316,7 @@ resp_route(struct resp *resp, struct request *request)
 	case ROUTE_LOCAL:
 		break;
 	}
-	return resp_call_run(&resp->call);
+	return resp->call.command->kind == KIND_SUBSCRIBE
+	    ? resp_messages_subscribe(resp, request)
+	    : resp_call_run(&resp->call);
 }

@@ -36,6 +36,8 @@ struct pubsub_message {
 	uint64_t messages;
 	uint64_t changes;
 	struct slice events; /* common/pubsub/pubsub_event.h */
+	/* Not encoded: when it reached this node, monotonic; 0: not known. */
+	uint64_t arrived_ns;
 };
 
 /* Appends the body. */

@@ -58,6 +58,7 @@ inbox_add(
 {
 	struct inbox_item *item;
 	struct inbox_item *before;
+	const struct inbox_item *next;
 	uint8_t *events;
 
 	/* One may be larger than that, if it is alone. */
@@ -80,6 +81,10 @@ inbox_add(
 		TAILQ_INSERT_HEAD(&inbox->items, item, link);
 	else
 		TAILQ_INSERT_AFTER(&inbox->items, before, item, link);
+	/* Otherwise a new subscriber could get this one, and miss the next. */
+	next = TAILQ_NEXT(item, link);
+	if (next != NULL)
+		item->message.arrived_ns = next->message.arrived_ns;
 }
 
 /* Skips to the message. Earlier events were missed or will never arrive. */

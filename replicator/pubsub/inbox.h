@@ -44,7 +44,10 @@ enum inbox_turn {
 void inbox_init(struct inbox *inbox);
 void inbox_deinit(struct inbox *inbox);
 
-/* Keeps a copy of EVENTS, or a TABLE. */
+/*
+ * Keeps a copy of EVENTS, or a TABLE. If a later message has overtaken it, the
+ * copy gets that message's arrived_ns.
+ */
 void inbox_add(
     struct inbox *inbox, const struct pubsub_message *message, uint64_t now_ms);
 

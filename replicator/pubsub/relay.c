@@ -7,6 +7,7 @@
 #include "common/ipc/ipc_socket.h"
 #include "common/metrics/metrics.h"
 #include "common/net/stream_handover.h"
+#include "common/os/clock.h"
 #include "common/os/path.h"
 #include "common/os/random.h"
 #include "common/pubsub/pubsub_event.h"
@@ -181,6 +182,7 @@ on_event(void *context, const struct pubsub_event *event, struct slice bytes)
 	switch (event->type) {
 	case PUBSUB_PEER:
 	case PUBSUB_NOTICE:
+	case PUBSUB_HELD:
 		break;
 	case PUBSUB_MESSAGE:
 	case PUBSUB_LOST:
@@ -245,15 +247,16 @@ on_accept(struct stream *stream, void *context)
 
 /* From other nodes */
 
+/* `held_since_ns` is 0 for a message that has just arrived. */
 static void
-hand_over(struct relay *relay, struct slice message)
+hand_over(struct relay *relay, struct slice message, uint64_t held_since_ns)
 {
 	struct worker *worker;
 	uint64_t lost = 0;
 
 	TAILQ_FOREACH(worker, &relay->workers, link)
-		lost += !pubsub_stream_send(
-		    worker->stream, message, &worker->has_lost_all);
+		lost += !pubsub_stream_send_held(worker->stream, message,
+		    held_since_ns, &worker->has_lost_all);
 	if (lost > 0)
 		metrics_add(METRIC_NODE_MESSAGES_LOST, 0, 0, lost);
 }
@@ -271,6 +274,9 @@ static void
 take(struct remote *remote, const struct pubsub_message *message)
 {
 	struct subscriptions *all = remote->relay->subscriptions;
+	uint64_t held_since_ns = message->arrived_ns != remote->arriving_ns
+	    ? message->arrived_ns
+	    : 0;
 	struct slice events = message->events;
 	struct pubsub_event event;
 	struct slice bytes;
@@ -281,7 +287,7 @@ take(struct remote *remote, const struct pubsub_message *message)
 	remote->run = message->run;
 	while (pubsub_event_decode(&events, &event, &bytes)) {
 		if (event.type == PUBSUB_MESSAGE || event.type == PUBSUB_LOST)
-			hand_over(remote->relay, bytes);
+			hand_over(remote->relay, bytes, held_since_ns);
 		else if (event.type == PUBSUB_TOTAL)
 			pass_total(remote->relay, bytes);
 		else if (event.type == PUBSUB_COUNT)
@@ -331,7 +337,7 @@ report_gap(struct remote *remote)
 	    METRIC_NODE_MESSAGES_LOST, 0, 0, remote->inbox.lost - remote->lost);
 	remote->lost = remote->inbox.lost;
 	pubsub_event_append(&bytes, &event);
-	hand_over(remote->relay, buffer_slice(&bytes));
+	hand_over(remote->relay, buffer_slice(&bytes), 0);
 	buffer_deinit(&bytes);
 }
 
@@ -429,8 +435,12 @@ relay_receive(struct relay *relay, uint64_t from, struct slice body)
 	}
 	remote = remote_of(relay, from);
 	remote->received_ms = loop_now_ms(relay->loop);
+	/* The loop's cached time may precede the message's publication. */
+	message.arrived_ns = remote->arriving_ns =
+	    clock_monotonic_ns(&clock_system);
 	inbox_add(&remote->inbox, &message, remote->received_ms);
 	go_on(remote);
+	remote->arriving_ns = 0;
 	ask(remote, remote->received_ms);
 	if (!loop_timer_is_running(relay->tick))
 		loop_timer_start(relay->tick, TICK_MS);

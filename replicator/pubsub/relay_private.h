@@ -25,6 +25,7 @@ struct remote {
 	struct relay *relay;
 	uint64_t id; /* 0: there is none in this entry */
 	uint64_t received_ms;
+	uint64_t arriving_ns; /* of the message in relay_receive(); else 0 */
 	uint64_t requested_ms; /* for its subscriptions */
 	uint64_t resend_ms; /* when missing events were last requested */
 	uint64_t run; /* the run that the subscription table is from */

@@ -298,9 +298,11 @@ on_event(void *context, const struct pubsub_event *event, struct slice bytes)
 	struct messages *messages = peer->messages;
 	struct message message = {.is_sharded = event->is_sharded,
 	    .channel = event->name,
-	    .text = event->text};
+	    .text = event->text,
+	    .time.monotonic_ns = peer->held_since_ns};
 	const struct peer *other;
 
+	peer->held_since_ns = event->type == PUBSUB_HELD ? event->number : 0;
 	if (peer->whose == SUBSCRIBER_CLUSTER)
 		audit_event(messages, event);
 	switch (event->type) {
@@ -330,6 +332,7 @@ on_event(void *context, const struct pubsub_event *event, struct slice bytes)
 		    event->number);
 		break;
 	case PUBSUB_TOTAL:
+	case PUBSUB_HELD:
 		break;
 	}
 }

@@ -45,6 +45,12 @@ enum message_loss {
 	MESSAGE_LOST_ANY, /* of channels that are not known */
 };
 
+/* When a message was published at the latest, or a subscription began. */
+struct message_time {
+	uint64_t monotonic_ns; /* for a message that was held back; else 0 */
+	uint64_t sequence; /* of the store, for a keyspace event; else 0 */
+};
+
 struct message {
 	enum message_loss loss;
 	bool is_sharded; /* SPUBLISH: delivered to SSUBSCRIBE only */
@@ -52,6 +58,7 @@ struct message {
 	struct slice channel;
 	struct slice text;
 	uint64_t client; /* the target of messages_notify(); else 0 */
+	struct message_time time;
 };
 
 /*

@@ -32,6 +32,7 @@ struct peer {
 	uint64_t id; /* 0 until the peer has identified itself */
 	enum subscriber whose;
 	struct subscriptions *told;
+	uint64_t held_since_ns; /* if its last event was PUBSUB_HELD; else 0 */
 	struct messages_listener *listener; /* of the replicator or sharder */
 	TAILQ_ENTRY(peer) link;
 };

@@ -46,6 +46,7 @@ struct notifier {
 	bool has_place; /* the watcher has a cursor */
 	uint64_t wanted; /* subscriptions that may match an event */
 	unsigned classes; /* the enabled event classes */
+	uint64_t sequence; /* of the change whose events are being sent */
 	/*
 	 * A pending copy. If its source is deleted next, it was a RENAME or
 	 * MOVE.
@@ -70,7 +71,8 @@ static void
 send(struct notifier *notifier, const char *space, uint8_t database,
     struct slice name, struct slice text)
 {
-	struct message message = {.text = text};
+	struct message message = {
+	    .text = text, .time.sequence = notifier->sequence};
 
 	buffer_clear(&notifier->channel, 4096);
 	buffer_printf(&notifier->channel, "%s%u__:", space, database);
@@ -386,12 +388,7 @@ begin(struct notifier *notifier)
 static void
 report_gap(struct notifier *notifier)
 {
-	struct error ignored;
-	unsigned classes;
-
-	if (event_classes_read(notifier->front, &classes, &ignored) !=
-		STATUS_OK ||
-	    event_classes_send(classes, EVENT_CLASS_ALL) ||
+	if (notifier_is_enabled(notifier) ||
 	    event_classes_send(notifier->classes, EVENT_CLASS_ALL))
 		notifier->on_loss(notifier->context, is_wanted);
 }
@@ -412,6 +409,7 @@ on_system_change(struct notifier *notifier, const struct change *change)
 static void
 handle_event(struct notifier *notifier, const struct watch_event *event)
 {
+	notifier->sequence = event->change.sequence;
 	if (event->kind == WATCH_GAP || !notifier->has_place) {
 		if (notifier->is_heard)
 			report_gap(notifier);
@@ -522,15 +520,33 @@ notifier_code(struct notifier *notifier, struct state_coder *coder)
 }
 
 bool
+notifier_may_match(
+    enum subscription kind, const struct slice *names, uint32_t count)
+{
+	for (uint32_t i = 0; i < count; i++)
+		if (is_wanted(kind, names[i]))
+			return true;
+	return false;
+}
+
+bool
+notifier_is_enabled(const struct notifier *notifier)
+{
+	struct error ignored;
+	unsigned classes;
+
+	return event_classes_read(notifier->front, &classes, &ignored) !=
+	    STATUS_OK ||
+	    event_classes_send(classes, EVENT_CLASS_ALL);
+}
+
+bool
 notifier_is_active(struct notifier *notifier, enum subscription kind,
     const struct slice *names, uint32_t count)
 {
 	const struct watcher_options options = options_of(notifier);
-	uint32_t i = 0;
 
-	while (i < count && !is_wanted(kind, names[i]))
-		i++;
-	if (i == count)
+	if (!notifier_may_match(kind, names, count))
 		return true;
 	if (notifier->watcher == NULL) {
 		notifier->watcher = watcher_create(NULL, &options);

@@ -43,6 +43,13 @@ struct notifier *notifier_create(struct front *front,
 /* NULL is allowed. */
 void notifier_close(struct notifier *notifier);
 
+/* Returns true if one of these channels or patterns may match an event. */
+bool notifier_may_match(
+    enum subscription kind, const struct slice *names, uint32_t count);
+
+/* Returns false if this node's store has notifications switched off. */
+bool notifier_is_enabled(const struct notifier *notifier);
+
 /*
  * Returns true if a subscription to these names would receive all events from
  * now on. Otherwise the client must wait: all sessions are woken when the feed

@@ -3,12 +3,15 @@
 #include "common/codec/glob.h"
 #include "common/handover/state_coder.h"
 #include "common/loop/loop.h"
+#include "common/lsm/view/view_reader.h"
 #include "common/net/stream_shared.h"
+#include "common/os/clock.h"
 #include "frontend/access/command_set.h"
 #include "frontend/core/eviction/evictor.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/reservations.h"
+#include "frontend/core/session/session_reads.h"
 #include "frontend/redis/commands/message_size.h"
 #include "frontend/redis/commands/resp_access.h"
 #include "frontend/redis/commands/subscriber_counts.h"
@@ -147,6 +150,17 @@ write_message(struct message_output *event, unsigned protocol,
 	message_output_add_text(event, message->text, shared);
 }
 
+/* Returns true if the message is certainly older than the subscription. */
+static bool
+predates(const struct message *message, const struct hearing *hearing)
+{
+	struct message_time time = message->time;
+
+	return (time.monotonic_ns != 0 &&
+		   time.monotonic_ns < hearing->since.monotonic_ns) ||
+	    (time.sequence != 0 && time.sequence <= hearing->since.sequence);
+}
+
 /* Sends a message to all subscribers of a topic. */
 static void
 tell_topic(struct resp_server *server, const struct topic *topic,
@@ -160,6 +174,7 @@ tell_topic(struct resp_server *server, const struct topic *topic,
 		struct message_output *event = &events[is_resp3];
 
 		if (!is_connected(hearing->subscriber) ||
+		    predates(message, hearing) ||
 		    is_foreign_event(hearing->subscriber, message))
 			continue;
 		if (buffer_size(&event->bytes) == 0)
@@ -480,11 +495,36 @@ admit_names(struct resp_call *call, enum subscription kind)
 }
 
 enum answer
+resp_messages_subscribe(struct resp *resp, struct request *request)
+{
+	struct resp_call *call = &resp->call;
+	enum read_verdict verdict;
+	struct error err;
+
+	if (resp->client.is_sentinel || !resp_may_wait(resp) ||
+	    !notifier_may_match(
+		kind_of(call), &call->arguments[1], call->count - 1))
+		return resp_call_run(call);
+	/* PSUBSCRIBE * needs no majority while it can only get messages. */
+	request->needs_no_majority =
+	    !notifier_is_enabled(resp->tcp->resp->notifier);
+	verdict = session_may_read(resp->session, request, &err);
+	if (verdict != READ_FAILS)
+		return verdict == READ_GOES ? resp_call_run(call)
+					    : ANSWER_WAITS;
+	/* Clients resubscribe after a disconnect, but not after an error. */
+	resp_pending_fail(&err, false, request->out);
+	return ANSWER_CLOSE;
+}
+
+enum answer
 resp_run_subscribe(struct resp_call *call)
 {
 	enum subscription kind = kind_of(call);
 	struct resp *resp = resp_of(call);
 	struct resp_server *server = resp->tcp->resp;
+	const struct message_time now = {clock_monotonic_ns(&clock_system),
+	    view_reader_sequence(resp->tcp->front->reader)};
 
 	if (!admit_names(call, kind))
 		return ANSWER_REPLIED;
@@ -498,10 +538,13 @@ resp_run_subscribe(struct resp_call *call)
 		    resp_subscriber_create(subscribers_of(resp), resp);
 	for (uint32_t i = 1; i < call->count; i++) {
 		struct slice name = call->arguments[i];
+		struct hearing *added = subscribers_add(
+		    subscribers_of(resp), resp->subscriber, kind, name);
 
-		if (subscribers_add(
-			subscribers_of(resp), resp->subscriber, kind, name))
+		if (added != NULL) {
+			added->since = now;
 			tell_of_subscription(resp, kind, name, true);
+		}
 		write_change(call, kind, true, &name);
 	}
 	change_protocol(resp);
@@ -524,7 +567,8 @@ restore_subscription(struct resp *resp, enum subscription kind,
 		/* Its rights are checked before its first message. */
 		resp->subscriber->rights = resp->session->identity.changes - 1;
 	}
-	if (subscribers_add(subscribers_of(resp), resp->subscriber, kind, name))
+	if (subscribers_add(
+		subscribers_of(resp), resp->subscriber, kind, name) != NULL)
 		tell_of_subscription(resp, kind, name, true);
 }
 

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "frontend/core/messaging/messages.h"
+#include "frontend/core/worker/request.h"
 #include "frontend/redis/pubsub/notifier.h"
 
 struct front;
@@ -35,6 +36,12 @@ void resp_on_event_loss(void *context, subscription_filter *is_affected);
 /* Sends a message to one subscriber, once for each matching subscription. */
 void resp_messages_send(
     struct resp_subscriber *subscriber, const struct message *message);
+
+/*
+ * Runs SUBSCRIBE or a variant. If it may match keyspace events, it first waits
+ * like a read, so that it starts after all acknowledged writes.
+ */
+enum answer resp_messages_subscribe(struct resp *resp, struct request *request);
 
 /* Publishes a script's message, after the script's writes have committed. */
 void resp_publish(struct resp *resp, const struct message *message);

@@ -100,7 +100,7 @@ subscribers_have(const struct subscribers *subscribers,
 	return topic != NULL && hearing_of(subscriber, topic) != NULL;
 }
 
-bool
+struct hearing *
 subscribers_add(struct subscribers *subscribers,
     struct resp_subscriber *subscriber, enum subscription kind,
     struct slice name)
@@ -111,7 +111,7 @@ subscribers_add(struct subscribers *subscribers,
 	if (topic == NULL)
 		topic = topic_create(subscribers, kind, name);
 	else if (hearing_of(subscriber, topic) != NULL)
-		return false;
+		return NULL;
 	hearing = mem_new(sizeof(*hearing));
 	hearing->subscriber = subscriber;
 	hearing->topic = topic;
@@ -119,7 +119,7 @@ subscribers_add(struct subscribers *subscribers,
 	topic->count++;
 	TAILQ_INSERT_TAIL(&subscriber->hearings[kind], hearing, of_subscriber);
 	subscriber->counts[kind]++;
-	return true;
+	return hearing;
 }
 
 bool

@@ -25,6 +25,7 @@ struct resp_subscriber;
 struct hearing {
 	struct resp_subscriber *subscriber;
 	struct topic *topic;
+	struct message_time since; /* zeroed: it gets every message */
 	TAILQ_ENTRY(hearing) of_topic;
 	TAILQ_ENTRY(hearing) of_subscriber;
 };
@@ -78,8 +79,8 @@ bool subscribers_have(const struct subscribers *subscribers,
     const struct resp_subscriber *subscriber, enum subscription kind,
     struct slice name);
 
-/* Returns false if the subscription already exists. */
-bool subscribers_add(struct subscribers *subscribers,
+/* Returns the new subscription, or NULL if it already exists. */
+struct hearing *subscribers_add(struct subscribers *subscribers,
     struct resp_subscriber *subscriber, enum subscription kind,
     struct slice name);
 

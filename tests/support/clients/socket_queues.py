@@ -46,6 +46,20 @@ def wait_until_read(node: Node, *clients: socket.socket) -> None:
     wait_until_idle(node)
 
 
+def wait_until_drained(node: Node, worker: str) -> None:
+    """Returns when this worker has handled the input of its TCP sockets."""
+    pid = node.worker(worker)["pid"]
+
+    def has_read_all() -> bool:
+        table = subprocess.check_output(["ss", "--tcp", "--processes"],
+                                        text=True)
+        return all(row.split()[1] == "0" for row in table.splitlines()
+                   if "pid=%d," % pid in row)
+
+    node.wait_for(has_read_all)
+    node.wait_for(lambda: is_idle(pid))
+
+
 def wait_until_full(node: Node, client: socket.socket) -> None:
     """Returns when the node cannot send more until the client reads."""
     node.wait_for(lambda: _server_end(client)[1] == ZERO_WINDOW_TIMER)

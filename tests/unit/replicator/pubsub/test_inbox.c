@@ -173,6 +173,30 @@ what_waits_is_bounded(void)
 	mem_free(bytes);
 }
 
+static void
+a_resent_message_is_as_old_as_the_one_that_overtook_it(void)
+{
+	static const uint64_t arrival_order[] = {0, 3, 1, 2, 4};
+	static const uint64_t expected_ns[] = {10, 11, 11, 11, 14};
+	const struct pubsub_message *next;
+	struct inbox inbox;
+
+	inbox_init(&inbox);
+	for (size_t i = 0; i < SUITE_COUNT(arrival_order); i++) {
+		struct pubsub_message message = events(7, arrival_order[i]);
+
+		message.arrived_ns = 10 + i;
+		inbox_add(&inbox, &message, 0);
+	}
+	for (size_t i = 0; i < SUITE_COUNT(expected_ns); i++) {
+		CU_ASSERT_EQUAL_FATAL(
+		    inbox_next(&inbox, 0, &next), INBOX_READY);
+		CU_ASSERT_EQUAL(next->arrived_ns, expected_ns[i]);
+		inbox_take(&inbox);
+	}
+	inbox_deinit(&inbox);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -181,6 +205,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(changes_that_are_missed_want_a_table_of_their_moment),
 	    SUITE_CASE(another_run_begins_anew_and_the_former_one_is_over),
 	    SUITE_CASE(what_waits_is_bounded),
+	    SUITE_CASE(a_resent_message_is_as_old_as_the_one_that_overtook_it),
 	};
 
 	return suite_run("inbox", cases, SUITE_COUNT(cases), argc, argv);

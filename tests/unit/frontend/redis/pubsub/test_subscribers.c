@@ -22,11 +22,11 @@ a_name_has_its_subscribers_in_their_order(void)
 	subscribers_init(&subscribers);
 	first = resp_subscriber_create(&subscribers, NULL);
 	second = resp_subscriber_create(&subscribers, NULL);
-	CU_ASSERT_TRUE(subscribers_add(
+	CU_ASSERT_PTR_NOT_NULL(subscribers_add(
 	    &subscribers, second, SUBSCRIPTION_CHANNEL, text("a")));
-	CU_ASSERT_TRUE(subscribers_add(
+	CU_ASSERT_PTR_NOT_NULL(subscribers_add(
 	    &subscribers, first, SUBSCRIPTION_CHANNEL, text("a")));
-	CU_ASSERT_FALSE(subscribers_add(
+	CU_ASSERT_PTR_NULL(subscribers_add(
 	    &subscribers, first, SUBSCRIPTION_CHANNEL, text("a")));
 	/* A pattern of that name is another topic. */
 	CU_ASSERT_PTR_NULL(
@@ -74,10 +74,13 @@ many_come_and_go(void)
 		uint32_t count = clients[client]->counts[kind];
 		uint16_t number = (uint16_t)(at % NAMES);
 		struct slice name = slice_of(&number, sizeof(number));
+		bool has_changed = begins
+		    ? subscribers_add(
+			  &subscribers, clients[client], kind, name) != NULL
+		    : subscribers_remove(
+			  &subscribers, clients[client], kind, name);
 
-		if ((begins ? subscribers_add : subscribers_remove)(
-			&subscribers, clients[client], kind, name) !=
-		    (begins != *is_there))
+		if (has_changed != (begins != *is_there))
 			CU_FAIL_FATAL("it knows somebody wrongly");
 		CU_ASSERT_EQUAL(
 		    clients[client]->counts[kind], count + begins - *is_there);
