@@ -34,9 +34,11 @@ frame_call_class(const struct frame_request *request)
 	case FRAME_OPCODE_INFO:
 		return (request->flags & FRAME_WITH_SIZE) != 0 ? REQUEST_READ
 							       : REQUEST_LOCAL;
+	case FRAME_OPCODE_WATCH:
+		/* Without a cursor, it starts after all acknowledged writes. */
+		return request->value.size == 0 ? REQUEST_READ : REQUEST_LOCAL;
 	case FRAME_OPCODE_PING:
 	case FRAME_OPCODE_AUTH:
-	case FRAME_OPCODE_WATCH:
 	case FRAME_OPCODE_PUBLISH:
 		return REQUEST_LOCAL;
 	case FRAME_OPCODE_SHARD:
