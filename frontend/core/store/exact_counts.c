@@ -13,8 +13,12 @@
 /* Between two checks of the stop flag. */
 #define SCAN_STEPS 65536u
 
-/* A lookup costs about as much as scanning this many entries. */
-#define ENTRIES_PER_LOOKUP 16u
+/*
+ * A lookup costs about as much as scanning this many entries. With 20 million
+ * keys, bench_dbsize.py measures 30 us for a lookup, and 90 to 250 ns for an
+ * entry.
+ */
+#define ENTRIES_PER_LOOKUP 128u
 
 #define UNUSED_MS_MAX (10 * 60 * 1000)
 

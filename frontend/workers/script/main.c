@@ -41,8 +41,11 @@
 #define TICK_MS 1000
 #define KEEP_BYTES_MAX (1u << 20)
 
-/* The changed keys that a tick looks up for DBSIZE, while scripts may wait. */
-#define COUNTED_CHANGES_MAX 4096u
+/*
+ * The changed keys that a tick looks up for DBSIZE, while scripts may wait.
+ * With 20 million keys, each takes 30 to 75 us (bench_dbsize.py).
+ */
+#define COUNTED_CHANGES_MAX 256u
 
 /* Of a slow script, until its frontend asks. */
 struct late_reply {

@@ -199,7 +199,7 @@ an_unused_count_is_kept_only_while_that_is_cheap(void)
 	write_keys(fixture, KEYS, NEVER);
 	CU_ASSERT_TRUE(count_scans(fixture));
 	for (unsigned i = 0; i < 3; i++) {
-		write_keys(fixture, 30, i % 2 == 0 ? 0 : NEVER);
+		write_keys(fixture, 3, i % 2 == 0 ? 0 : NEVER);
 		flush_all(fixture);
 		CU_ASSERT_TRUE(maintain(fixture));
 	}
