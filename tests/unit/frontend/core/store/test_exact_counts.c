@@ -171,7 +171,8 @@ changes_that_cannot_be_listed_cause_a_scan(void)
 	CU_ASSERT_TRUE(count_scans(fixture));
 
 	mini_delete_range(&fixture->mini, SLICE_EMPTY, slice_of_string("0200"));
-	memset(fixture->expiries, 0, 200 * sizeof(*fixture->expiries));
+	for (unsigned i = 0; i < 200; i++)
+		fixture->expiries[i] = 0;
 	CU_ASSERT_TRUE(count_scans(fixture));
 
 	write_keys(fixture, 1, EXACT_COUNT_WHEEL_MS + 1);
