@@ -72,12 +72,6 @@ check_body(struct http_call *call)
 {
 	struct slice encoding = call->http->fields[HTTP_FIELD_CONTENT_ENCODING];
 
-	/* A member might be meant as a condition. Some clients always send {}. */
-	if (call->http->verb == HTTP_VERB_DELETE && call->http->body.size > 0 &&
-	    memchr(call->http->body.data, ':', call->http->body.size) != NULL)
-		return http_problem_set(&call->problem, 400,
-		    "DELETE takes no body; its condition is the header "
-		    "If-Match");
 	if (call->http->fields[HTTP_FIELD_CONTENT_RANGE].data != NULL)
 		return http_problem_set_field(&call->problem, 400,
 		    "Content-Range",
