@@ -13,8 +13,8 @@
 
 #include "common/base/status.h"
 
-/* A certificate, its key, a CA, and one of token, password and members. */
-#define FILE_REPORT_FILES_MAX 4
+/* The replicator has the most: certificate, key, CA, members and password. */
+#define FILE_REPORT_FILES_MAX 5
 #define FILE_REPORT_KEY_BYTES 24
 /* Of any file that a setting names. */
 #define FILE_REPORT_CONTENT_BYTES_MAX (16u << 20)
