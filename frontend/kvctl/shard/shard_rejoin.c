@@ -4,11 +4,13 @@
 #include <string.h>
 
 #include "common/base/arithmetic.h"
+#include "common/command/features.h"
 #include "common/shard/shard_fence.h"
 #include "frontend/kvctl/shard/rejoin_moves.h"
 #include "frontend/kvctl/shard/rejoin_slots.h"
 #include "frontend/kvctl/shard/shard_addresses.h"
 #include "frontend/kvctl/shard/shard_assembly.h"
+#include "frontend/kvctl/shard/shard_figures.h"
 #include "frontend/kvctl/shard/shard_removal.h"
 #include "frontend/kvctl/shard/shard_status.h"
 #include "frontend/kvctl/shard/shard_sync.h"
@@ -398,6 +400,27 @@ check_newer_keys(const struct rejoin *rejoin)
 	    count, rejoin->number, rejoin->number);
 }
 
+/* Only a store that can jump passes the tags of the slots' former owner. */
+static enum exit_code
+check_claim(const struct rejoin *rejoin)
+{
+	uint32_t features;
+	struct error err;
+
+	if (!arguments_has(rejoin->kvctl->arguments, OPTION_CLAIM) ||
+	    rejoin->own->info.table == NULL)
+		return EXIT_DONE;
+	if (shard_figures_read_features(rejoin->own, &features, &err) !=
+	    STATUS_OK)
+		return shard_link_fail(rejoin->own, &err);
+	if ((features & FEATURE_APPLY_V5) != 0)
+		return EXIT_DONE;
+	return kvctl_say(EXIT_REFUSED,
+	    "the entity tags of claimed keys could fall: upgrade all nodes of "
+	    "shard %u, and run kvctl upgrade-format on one of them",
+	    rejoin->number);
+}
+
 static enum exit_code
 write_rejoined(struct rejoin *rejoin, json_t *changes)
 {
@@ -507,6 +530,8 @@ rejoin_one(const struct kvctl *kvctl)
 		rejoin.own = deployment_addressed(&rejoin.deployment);
 		code = check_rejoin(&rejoin);
 	}
+	if (code == EXIT_DONE)
+		code = check_claim(&rejoin);
 	if (code == EXIT_DONE)
 		code = end_moves(&rejoin);
 	if (code == EXIT_DONE)
