@@ -12,6 +12,7 @@
 #include "common/os/clock.h"
 #include "common/os/process_rank.h"
 #include "common/os/small_file.h"
+#include "common/store/store_layout.h"
 
 #define READ_BYTES 4096
 
@@ -21,7 +22,7 @@ supervisor_client_find_runtime(
 {
 	struct buffer note = {0};
 	enum status status = small_file_read(file_system_real(), data_directory,
-	    "runtime", PATH_BYTES_MAX / 2, &note, err);
+	    STORE_RUNTIME_NAME, PATH_BYTES_MAX / 2, &note, err);
 
 	text_copy(out, PATH_BYTES_MAX, buffer_slice(&note));
 	out[strcspn(out, "\n")] = '\0';

@@ -38,7 +38,7 @@ struct data_directory {
 static enum status
 check_is_ours_or_empty(void *context, const char *name, struct error *err)
 {
-	static const char *const ours[] = {STORE_LOCK_NAME, "runtime",
+	static const char *const ours[] = {STORE_LOCK_NAME, STORE_RUNTIME_NAME,
 	    "runtime.new", "store.new", STORE_UNUSED_NAME, STORE_INSTANCE_NAME,
 	    STORE_CREATED_0_6_NAME, STORE_CREATED_0_7_NAME,
 	    STORE_CREATED_0_8_NAME, STORE_PASSWORD_NAME, "lost+found"};
@@ -379,7 +379,7 @@ data_directory_note_runtime(struct data_directory *directory,
 	bool is_noted;
 
 	CHECK(size > 0 && (size_t)size < sizeof(line));
-	path_join(path, directory->path, "runtime");
+	path_join(path, directory->path, STORE_RUNTIME_NAME);
 	is_noted =
 	    file_read_whole(fs, path, sizeof(line), &noted, err) == STATUS_OK &&
 	    slice_equal(buffer_slice(&noted), slice_of_string(line));
@@ -399,7 +399,7 @@ data_directory_note_restore(struct data_directory *directory, struct error *err)
 bool
 data_directory_is_restored(const struct data_directory *directory)
 {
-	return !store_has(directory->path, "runtime") &&
+	return !store_has(directory->path, STORE_RUNTIME_NAME) &&
 	    !store_has(directory->path, STORE_UNUSED_NAME);
 }
 

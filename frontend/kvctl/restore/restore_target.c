@@ -169,9 +169,14 @@ restore_target_sweep(const char *path, restore_filter *filter,
 enum status
 restore_target_finish(struct restore_target *target, struct error *err)
 {
-	if (store_mark_remove(file_system_real(), target->path,
-		STORE_RESTORING_NAME, err) != STATUS_OK)
-		return err->code;
+	/* A server that ran on the backup has left the others. */
+	static const char *const names[] = {STORE_RUNTIME_NAME,
+	    STORE_INSTANCE_NAME, STORE_PASSWORD_NAME, STORE_RESTORING_NAME};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (store_mark_remove(file_system_real(), target->path,
+			names[i], err) != STATUS_OK)
+			return err->code;
 	file_close(target->mark);
 	target->mark = NULL;
 	return STATUS_OK;
