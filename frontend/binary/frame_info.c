@@ -63,6 +63,7 @@ add_shard_figures(struct frame_reply_list *list, const struct frame_call *call)
 		add_number(list, "import_room_bytes", import_bytes);
 	if (figures.room_bytes != UINT64_MAX)
 		add_number(list, "database_0_room_bytes", figures.room_bytes);
+	add_number(list, "sequence", view_reader_sequence(call->front->reader));
 	add_number(list, "backup_time", figures.backup_s);
 	add_number(list, "cross_slot_total", figures.cross_slot_count);
 	if (figures.restore_record[0] != '\0')

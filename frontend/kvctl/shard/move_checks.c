@@ -161,23 +161,21 @@ check_settings(const struct shard_link *source, const struct shard_link *target)
 static enum exit_code
 check_rules(const struct shard_link *source, const struct shard_link *target)
 {
-	uint32_t source_features;
-	uint32_t target_features;
+	struct shard_store from;
+	struct shard_store to;
 	struct error err;
 
-	if (shard_figures_read_features(source, &source_features, &err) !=
-	    STATUS_OK)
+	if (shard_figures_read_store(source, &from, &err) != STATUS_OK)
 		return shard_link_fail(source, &err);
-	if (shard_figures_read_features(target, &target_features, &err) !=
-	    STATUS_OK)
+	if (shard_figures_read_store(target, &to, &err) != STATUS_OK)
 		return shard_link_fail(target, &err);
-	if ((source_features & ~target_features & FEATURES_LATER_RULES) != 0)
+	if ((from.features & ~to.features & FEATURES_LATER_RULES) != 0)
 		return kvctl_say(EXIT_REFUSED,
 		    "shard %u has a newer format than shard "
 		    "%u: " UPGRADE_ADVICE,
 		    source->number, target->number, target->number);
-	if ((target_features & FEATURE_APPLY_V5) == 0 &&
-	    target->report.table_sequence < source->report.table_sequence)
+	if ((to.features & FEATURE_APPLY_V5) == 0 && to.sequence != 0 &&
+	    to.sequence < from.sequence)
 		return kvctl_say(EXIT_REFUSED,
 		    "the entity tags of shard %u would fall at shard "
 		    "%u: " UPGRADE_ADVICE,

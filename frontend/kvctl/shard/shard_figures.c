@@ -64,15 +64,16 @@ shard_figures_read(const struct shard_link *link, const struct kvctl *kvctl)
 }
 
 enum status
-shard_figures_read_features(
-    const struct shard_link *link, uint32_t *out, struct error *err)
+shard_figures_read_store(
+    const struct shard_link *link, struct shard_store *out, struct error *err)
 {
 	const struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
 	struct frame_reply reply;
 
 	if (node_client_call(link->node, &request, &reply, err) != STATUS_OK)
 		return err->code;
-	*out = (uint32_t)find_number(&reply, "format_features", 0);
+	out->features = (uint32_t)find_number(&reply, "format_features", 0);
+	out->sequence = find_number(&reply, "sequence", 0);
 	return STATUS_OK;
 }
 

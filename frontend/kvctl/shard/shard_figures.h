@@ -20,9 +20,14 @@ struct shard_figures {
 struct shard_figures
 shard_figures_read(const struct shard_link *link, const struct kvctl *kvctl);
 
-/* Reads the format features of its store. Release 0.5.0 reports none. */
-enum status shard_figures_read_features(
-    const struct shard_link *link, uint32_t *out, struct error *err) MUST_CHECK;
+/* A figure that the node does not report is 0. */
+struct shard_store {
+	uint32_t features;
+	uint64_t sequence;
+};
+
+enum status shard_figures_read_store(const struct shard_link *link,
+    struct shard_store *out, struct error *err) MUST_CHECK;
 
 /* Of the keys that the shard serves in database 0; 0 if it does not reply. */
 struct shard_size {

@@ -404,16 +404,15 @@ check_newer_keys(const struct rejoin *rejoin)
 static enum exit_code
 check_claim(const struct rejoin *rejoin)
 {
-	uint32_t features;
+	struct shard_store store;
 	struct error err;
 
 	if (!arguments_has(rejoin->kvctl->arguments, OPTION_CLAIM) ||
 	    rejoin->own->info.table == NULL)
 		return EXIT_DONE;
-	if (shard_figures_read_features(rejoin->own, &features, &err) !=
-	    STATUS_OK)
+	if (shard_figures_read_store(rejoin->own, &store, &err) != STATUS_OK)
 		return shard_link_fail(rejoin->own, &err);
-	if ((features & FEATURE_APPLY_V5) != 0)
+	if ((store.features & FEATURE_APPLY_V5) != 0)
 		return EXIT_DONE;
 	return kvctl_say(EXIT_REFUSED,
 	    "the entity tags of claimed keys could fall: upgrade all nodes of "
