@@ -183,9 +183,10 @@ read_after(const struct archive_timeline *timeline, uint64_t after_sequence,
 bool
 archive_backup_is_due(const struct archive_backup *backup, uint64_t archived_ms)
 {
-	return archived_ms > DUE_SLACK_MS +
-	    u64_max(
-		backup_order_name_time(backup->name) * 1000, backup->clock_ms);
+	return backup->is_foreign ||
+	    archived_ms > DUE_SLACK_MS +
+		u64_max(backup_order_name_time(backup->name) * 1000,
+		    backup->clock_ms);
 }
 
 /* Looks for a backup's last entry, whose stamp is the backup's clock. */

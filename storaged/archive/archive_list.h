@@ -63,6 +63,8 @@ struct archive_backup {
 	uint64_t sequence;
 	uint64_t clock_ms;
 	uint64_t applied_index; /* of the replicated log; 0 without one */
+	/* Made by another instance than the timeline that it is compared to. */
+	bool is_foreign;
 };
 
 /*

@@ -162,6 +162,7 @@ archive_backup_read(const char *folder, const char *name,
 	char path[PATH_BYTES_MAX];
 	enum status status;
 
+	*out = (struct archive_backup){0};
 	path_join(path, folder, name);
 	snprintf(out->name, sizeof(out->name), "%s", name);
 	status = read_backup(path, out->store_id, &catalog, err);

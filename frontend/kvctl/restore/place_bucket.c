@@ -203,11 +203,11 @@ place_bucket_index(const struct survey_backup *backup)
 
 enum status
 place_bucket_continues(const struct branch *branch,
-    const struct survey_backup *backup, bool *out, struct error *err)
+    const struct archive_backup *backup, bool *out, struct error *err)
 {
 	enum status status = timeline_match_continues(
 	    &find_store(branch->place->bucket, branch->store_id)->timelines,
-	    branch->remote, &backup->position, out, err);
+	    branch->remote, backup, out, err);
 
 	/* If a piece is unreadable, the download will say so. */
 	if (status != STATUS_INVALID && status != STATUS_VERSION)

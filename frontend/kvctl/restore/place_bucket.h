@@ -38,7 +38,7 @@ place_bucket_refresh(struct branch *branch, struct error *err) MUST_CHECK;
 
 /* As in struct survey_probes. */
 enum status place_bucket_continues(const struct branch *branch,
-    const struct survey_backup *backup, bool *out,
+    const struct archive_backup *backup, bool *out,
     struct error *err) MUST_CHECK;
 enum status place_bucket_reach(const struct branch *branch,
     const struct survey_backup *backup, struct bucket_reach *out,

@@ -32,10 +32,16 @@ static enum status
 probe_continues(const struct branch *branch, const struct survey_backup *backup,
     bool *out, struct error *err)
 {
+	uint64_t instance_id = backup->provenance.instance_id;
+	struct archive_backup position = backup->position;
+
+	/* A restored copy's sequence has jumped past the timeline's end. */
+	position.is_foreign = instance_id != 0 && branch->instance_id != 0 &&
+	    instance_id != branch->instance_id;
 	if (branch->remote != NULL)
-		return place_bucket_continues(branch, backup, out, err);
+		return place_bucket_continues(branch, &position, out, err);
 	*out = archive_list_continues(
-	    &branch->place->archive, branch->local, &backup->position);
+	    &branch->place->archive, branch->local, &position);
 	return STATUS_OK;
 }
 
