@@ -116,9 +116,11 @@ prepare(struct closed_store *store, struct error *err)
 
 	if (closed_store_read(store, err) != STATUS_OK)
 		return err->code == STATUS_NOT_FOUND ? STATUS_OK : err->code;
+	if ((store->segment_count > 0 ||
+		store->catalog.recovery.sequence > 0) &&
+	    !has_data(store))
+		return begin_anew(store, err);
 	if (store->segment_count > 0) {
-		if (!has_data(store))
-			return begin_anew(store, err);
 		if (!store_has(options->data_directory, STORE_BOOTSTRAP_NAME))
 			return error_set(err, STATUS_INVALID,
 			    "the store has data from a standalone node, and "
