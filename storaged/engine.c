@@ -157,6 +157,8 @@ engine_close(struct engine *engine, struct error *err)
 	usage_close(engine->usage);
 	store_clock_close(engine->clock);
 	scheduler_close(engine->scheduler);
+	if (engine->journal != NULL)
+		journal_note_stop(engine->journal);
 	journal_close(engine->journal);
 	disk_space_close(engine->space);
 	tree_close(engine->tree);

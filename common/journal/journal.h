@@ -73,6 +73,13 @@ enum status journal_check(const struct journal_options *options,
     uint64_t after_sequence, size_t *segment_count,
     char missing[PATH_BYTES_MAX], struct error *err) MUST_CHECK;
 
+/*
+ * Records the journal's end in a file name, so that the next recovery refuses a
+ * shortened journal, which would otherwise look like a torn write. Does nothing
+ * if a record is not synced, or the file cannot be created.
+ */
+void journal_note_stop(const struct journal *journal);
+
 /* Closes without syncing. NULL is allowed. */
 void journal_close(struct journal *journal);
 

@@ -119,16 +119,15 @@ read_next(struct journal_directory *directory,
 }
 
 static enum status
-read_synced(struct journal_directory *directory,
-    const struct journal_options *options, struct error *err)
+read_highest_note(const struct journal_options *options, enum store_file kind,
+    uint64_t *out, struct error *err)
 {
 	struct number_list notes;
 
-	if (store_files_read(options->directory, STORE_SEGMENT_SYNCED, &notes,
-		err) != STATUS_OK)
+	if (store_files_read(options->directory, kind, &notes, err) !=
+	    STATUS_OK)
 		return err->code;
-	if (notes.count > 0)
-		directory->synced = notes.numbers[notes.count - 1];
+	*out = notes.count > 0 ? notes.numbers[notes.count - 1] : 0;
 	number_list_deinit(&notes);
 	return STATUS_OK;
 }
@@ -154,10 +153,13 @@ journal_directory_read(struct journal_directory *directory,
 		status = read_header(file, path, options, err);
 	}
 	number_list_deinit(&segments);
-	return status == STATUS_OK &&
-		read_synced(directory, options, err) == STATUS_OK
-	    ? read_next(directory, options, err)
-	    : err->code;
+	if (status != STATUS_OK ||
+	    read_highest_note(options, STORE_SEGMENT_SYNCED, &directory->synced,
+		err) != STATUS_OK ||
+	    read_highest_note(options, STORE_SEGMENT_STOPPED,
+		&directory->stopped_sequence, err) != STATUS_OK)
+		return err->code;
+	return read_next(directory, options, err);
 }
 
 enum status

@@ -7,6 +7,7 @@
  * "<number>.synced" is an empty file: its name says that something in that
  * segment was synced, so that one missing at the end is missed. "<number>.kept"
  * is a segment that was given up and is still to be copied (journal_kept.h).
+ * "<sequence>.stopped" is empty too: all records up to there were on disk.
  *
  * Ownership  A zeroed struct journal_directory is an empty one; deinit frees.
  * Threads    One.
@@ -37,6 +38,7 @@ struct journal_directory {
 	/* The "*.next" that follows the last of them; number 0: none does. */
 	struct journal_file next;
 	uint64_t synced; /* the newest segment noted so; 0: none */
+	uint64_t stopped_sequence; /* at the last clean stop; 0: not known */
 };
 
 /*

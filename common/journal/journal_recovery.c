@@ -5,7 +5,8 @@
  * segment was on disk when it was written. So where a record is missing or
  * damaged,
  *   - in the last segment, with nothing intact behind it but records that
- *     say it was not yet on disk: it never was; the journal ends there;
+ *     say it was not yet on disk: it never was; the journal ends there,
+ *     unless a clean stop has recorded a later end;
  *   - with an intact record behind it that says it was on disk, or with a
  *     later segment: the disk lost it. If everything that is lost is at or
  *     below the recovery point, nobody needs it; else we refuse.
@@ -504,6 +505,17 @@ read_next(struct recovery *recovery, struct error *err)
 	return read_segment(recovery, err);
 }
 
+static enum status
+check_stopped_end(const struct recovery *recovery, struct error *err)
+{
+	uint64_t stopped = recovery->directory.stopped_sequence;
+
+	if (stopped < recovery->expected || stopped <= recovery->after_sequence)
+		return STATUS_OK;
+	return lost(recovery->end.path, recovery->end.offset,
+	    "the journal was longer when the server stopped", err);
+}
+
 /* Reads all that is needed, and leaves recovery->file at the tail. */
 static enum status
 read_all(struct recovery *recovery, struct error *err)
@@ -546,7 +558,7 @@ read_all(struct recovery *recovery, struct error *err)
 			return err->code;
 	}
 	go_to_file(recovery, tail, tail);
-	return STATUS_OK;
+	return check_stopped_end(recovery, err);
 }
 
 /* Its space must be there before it is mapped. */
@@ -707,6 +719,9 @@ journal_recover(const struct journal_options *options, uint64_t after_sequence,
 		recovery.expected = after_sequence + 1;
 	if (status == STATUS_OK)
 		status = finish_tail(&recovery, err);
+	if (status == STATUS_OK && recovery.directory.stopped_sequence > 0)
+		status = journal_directory_clear(
+		    options, STORE_SEGMENT_STOPPED, err);
 	if (status == STATUS_OK && recovery.is_in_place)
 		status = journal_resume_spare(options, recovered->spare, err);
 	file_close(recovery.fresh);

@@ -25,6 +25,7 @@ static const struct {
     [STORE_SEGMENT_NEXT] = {"", ".next"},
     [STORE_SEGMENT_KEPT] = {"", ".kept"},
     [STORE_SEGMENT_SYNCED] = {"", ".synced"},
+    [STORE_SEGMENT_STOPPED] = {"", ".stopped"},
     [STORE_SEGMENT_SPARE] = {"", ".spare"},
     [STORE_COPY_PART] = {"", ".part"},
     [STORE_COPY_SOURCE] = {"", ".source"},

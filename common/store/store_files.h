@@ -24,6 +24,7 @@ enum store_file {
 	STORE_SEGMENT_NEXT,
 	STORE_SEGMENT_KEPT,
 	STORE_SEGMENT_SYNCED,
+	STORE_SEGMENT_STOPPED,
 	STORE_SEGMENT_SPARE,
 	/* Of a copy that comes in: replicator/FORMAT.md. */
 	STORE_COPY_PART,
