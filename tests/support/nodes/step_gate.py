@@ -51,7 +51,8 @@ class StepRelay(Relay):
                 self.gate.pass_on(request, False)
                 server.sendall(request)
                 reply = read_frame(replies)
-                self.gate.pass_on(request, True)
+                # The first piece fails if the target's sequence must jump.
+                self.gate.pass_on(request, True if reply[3] == 0 else None)
                 client.sendall(reply)
 
 
@@ -101,7 +102,8 @@ class StepGate:
         self.close_at(step, is_applied)
         opened.set()
 
-    def pass_on(self, request: bytes, is_applied: bool) -> None:
+    def pass_on(self, request: bytes, is_applied: bool | None) -> None:
+        """`is_applied` is None for a request that has failed."""
         opened = self.opened
         if request[2] == STEP and self.point == (
                 struct.unpack_from("<q", request, HEADER.size + 8)[0],
