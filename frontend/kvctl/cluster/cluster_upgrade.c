@@ -35,8 +35,10 @@ check_member(const json_t *status, const json_t *member, const json_t *awaited,
 	if (is_awaited && !field_is_true(member, "up"))
 		return error_set(err, STATUS_BUSY,
 		    "%s has not come back up: see its log", name);
+	/* After a restart, a new leader may still be connecting to it. */
 	if (!field_is_true(member, "up"))
-		return error_set(err, STATUS_CONFLICT,
+		return error_set(err,
+		    awaited != NULL ? STATUS_BUSY : STATUS_CONFLICT,
 		    "%s is unreachable: start it or, if it is lost, run kvctl "
 		    "cluster remove %s",
 		    name, name);
