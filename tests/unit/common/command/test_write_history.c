@@ -256,7 +256,7 @@ check_random_list(struct rng *rng, size_t common_bytes, unsigned count)
 		uint8_t bytes[KEY_ROOM];
 		const struct slice key = random_key(rng, common_bytes, bytes);
 		const struct written_keys written = {
-		    WRITTEN_KEY, (uint8_t)(i % 3), {key}};
+		    WRITTEN_KEY, (uint8_t)(i % 3), {.start = key}};
 		bool is_inside = false;
 
 		for (unsigned k = i % 3; k < count; k += 3)
