@@ -2,7 +2,7 @@
 #   docker build -f packaging/image/Dockerfile -t kvstore .
 #   docker build -f packaging/image/Dockerfile -t kvstore:redis --target redis .
 # root.sh fills the images, as it does for `make image`. Their settings are those
-# of build.sh, which `make test-dockerfile` checks.
+# of build.sh, which `make torture ONLY=dockerfile/` checks.
 ARG BASE=debian:12
 FROM $BASE AS build
 WORKDIR /src

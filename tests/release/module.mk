@@ -2,7 +2,6 @@
 
 CHECKS := ./tests/release/main.py
 CHECK_MINUTES = $(if $(MINUTES),--minutes $(MINUTES))
-torture_rows = exec $(CHECKS) torture $(1) --mode $(MODE) $(CHECK_MINUTES)
 # These are not taken from the environment.
 ONLY :=
 COMMIT :=
@@ -12,19 +11,12 @@ test-release: #! run or resume the release checks (hours; needs root; ONLY=, MIN
 	@exec $(CHECKS) release $(ONLY) --commit '$(COMMIT)' $(CHECK_MINUTES)
 
 torture: ## run those checks on the working tree, larger and with new seeds (ONLY=)
-	@$(call torture_rows,$(ONLY) $(patsubst proofs/ext4-cuts,ext4/cuts,\
-	    $(addprefix proofs/,$(PROOFS))))
+	@exec $(CHECKS) torture $(ONLY) --mode $(MODE) $(CHECK_MINUTES)
 
 test-release torture: deps-runner
 
 release-times: ## write the durations of passed checks into tests/release/checks
 	@$(CHECKS) times
-
-# Each subject of the table is also a target, such as test-json or torture-raft.
-test-%: deps-runner
-	@$(call torture_rows,$(patsubst workers,full,$*)/)
-torture-%: deps-runner
-	@$(call torture_rows,$*/)
 
 .PHONY: check-programs compare-programs
 check-programs: node-programs $(TEST_HELPERS)

@@ -32,11 +32,11 @@ def match_number_format() -> None:
 
 
 def installed(test, name):
-    """A program that `make test-newer` installs. Skips the test without it."""
+    """Skips the test unless `make torture ONLY=newer/` has installed it."""
     path = os.path.join(os.environ.get("NEWER_SERVERS", os.path.join(
         os.path.dirname(__file__), "..", "..", "..", "build", "servers")), name)
     if not os.access(path, os.X_OK):
-        test.skipTest("%s is not installed (make test-newer)" % name)
+        test.skipTest("%s is not installed (make torture ONLY=newer/)" % name)
     return os.path.abspath(path)
 
 

@@ -4,7 +4,7 @@ is the reference for.
 Most commands have the replies of Redis 7.0, and are compared with Debian's
 redis-server. Commands and options that are newer have those of Redis 8.8 or, if
 only Valkey has them, of Valkey 9.1. REDIS_SERVER names the program to compare
-with; `make test-newer` sets it.
+with; `make torture ONLY=newer/` sets it.
 """
 
 import functools
@@ -141,5 +141,6 @@ def report_left_out(names):
     names = [name for name in names if not name.startswith(("json.", "ft."))]
     if names and current() not in NEWER:
         print("NOT RUN: Redis %s lacks these commands, or options of them "
-              "(make test-newer): %s" % (current(), " ".join(sorted(names))),
+              "(make torture ONLY=newer/): %s"
+              % (current(), " ".join(sorted(names))),
               flush=True)

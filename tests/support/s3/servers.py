@@ -1,7 +1,7 @@
 """Real S3 servers on loopback, each with one empty bucket.
 
-`make test-s3` installs them. A test skips itself if its server is missing.
-Their update checks and telemetry are turned off.
+`make torture ONLY=s3/` installs them. A test skips itself if its server is
+missing. Their update checks and telemetry are turned off.
 """
 
 import base64
@@ -35,7 +35,8 @@ class Server(Bucket):
     def __init__(self, test: unittest.TestCase) -> None:
         self.path = os.path.join(PROGRAMS, self.program)
         if not os.access(self.path, os.X_OK):
-            test.skipTest(self.program + " is missing; run make test-s3")
+            test.skipTest(
+                self.program + " is missing; run make torture ONLY=s3/")
         self.test = test
         self.directory = tempfile.mkdtemp(prefix="kvstore-test-")
         test.addCleanup(shutil.rmtree, self.directory, True)
