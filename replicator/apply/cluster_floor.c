@@ -5,7 +5,6 @@
 #include "common/ipc/apply_message.h"
 #include "common/loop/loop.h"
 #include "common/os/random.h"
-#include "common/worker/reload_trial.h"
 #include "common/worker/worker.h"
 #include "replicator/apply/applier.h"
 #include "replicator/apply/store_requests.h"
@@ -185,9 +184,7 @@ advance(struct cluster_floor *floor)
 			worker_fail(floor->options.worker, &err);
 	} else if (!awaits_hello(floor)) {
 		report_ready(floor);
-		if (format_floor_is_in(
-			writes_features(floor->options.writes)) ||
-		    !has_caught_up(floor))
+		if (!has_caught_up(floor))
 			return;
 		if (version_if_new(floor) > APPLY_VERSION_FLOOR)
 			ask_if_new(floor);
@@ -196,27 +193,12 @@ advance(struct cluster_floor *floor)
 	}
 }
 
-/*
- * A member that is too old may still lead a cluster without APPLY_V4, and this
- * node would then have no leader. A plain start is not checked, or one outdated
- * member could keep all others from restarting.
- */
-static bool
-must_check_releases(const struct cluster_floor *floor)
-{
-	uint32_t features = writes_features(floor->options.writes);
-
-	return !format_floor_is_in(features) ||
-	    (!floor->has_started && (features & FEATURE_APPLY_V4) == 0 &&
-		reload_trial_is_pending(floor->options.runtime_directory));
-}
-
 static void
 on_tick(void *context)
 {
 	struct cluster_floor *floor = context;
 
-	if (must_check_releases(floor)) {
+	if (!format_floor_is_in(writes_features(floor->options.writes))) {
 		loop_timer_start(floor->timer, TICK_MS);
 		advance(floor);
 		return;

@@ -34,14 +34,12 @@ struct cluster_floor_options {
 	struct writes *writes;
 	const char *sink; /* the path of the node's socket for writes */
 	const char *store; /* the path of storaged's socket */
-	const char *runtime_directory;
 };
 
 /*
- * Also concludes the worker's start. Below the floor, and in a reload of a
- * cluster without APPLY_V4, that waits for the other members' releases, and
- * fails with VERSION if one is too old. So a reload returns to the old release
- * instead of leaving a node that takes no writes.
+ * Also concludes the worker's start. Below the floor, that waits for the other
+ * members' releases, and fails with VERSION if one is too old. So a reload
+ * returns to the old release instead of leaving a node that takes no writes.
  */
 struct cluster_floor *
 cluster_floor_create(const struct cluster_floor_options *options);

@@ -425,7 +425,6 @@ start_floor(struct service *service)
 	    .writes = service->writes,
 	    .sink = text(service, "sink"),
 	    .store = text(service, "storaged"),
-	    .runtime_directory = text(service, "runtime_dir"),
 	};
 
 	return cluster_floor_create(&options);
