@@ -11,7 +11,6 @@
 #include "common/command/key_space.h"
 #include "common/os/path.h"
 #include "common/os/random.h"
-#include "common/os/sleep.h"
 #include "frontend/kvctl/cli/privacy.h"
 #include "frontend/kvctl/connect/control.h"
 #include "frontend/kvctl/cli/field.h"
@@ -21,10 +20,6 @@
 #include "frontend/kvctl/node/collection_sweep.h"
 #include "frontend/kvctl/shard/local_shard.h"
 #include "storaged/backup/backup_check.h"
-
-/* The store is busy only while it installs a new table. */
-#define BUSY_RETRIES_MAX 50
-#define BUSY_DELAY_MS 100
 
 /* The target's absolute path, as another process has to know it. */
 static enum exit_code
@@ -202,25 +197,9 @@ kvctl_compact(const struct kvctl *kvctl)
 	return code;
 }
 
-/* Only a node of 0.5.0 may still write old tables. It checks its members. */
-static enum status
-upgrade_tables(const struct kvctl *kvctl, struct error *err)
-{
-	static const uint8_t request = IPC_FORMAT_TABLES_BEFORE_APPLY_V2;
-
-	for (unsigned retries = 0;; retries++) {
-		enum status status = sink_ask(kvctl, kvctl->timeout_ms,
-		    IPC_FORMAT, slice_of(&request, 1), NULL, err);
-
-		if (status != STATUS_BUSY || retries == BUSY_RETRIES_MAX)
-			return status;
-		sleep_ms(BUSY_DELAY_MS);
-	}
-}
-
 /* The versions of the write rules. */
 struct apply_versions {
-	long long used; /* 0 if the node runs a release before 0.5.0 */
+	long long used;
 	enum apply_version newest; /* that both the node and kvctl have */
 };
 
@@ -234,9 +213,6 @@ read_apply_versions(
 	long long newest = field_number(store, "apply_version_max");
 
 	out->used = field_number(store, "apply_version");
-	/* Release 0.5.0 does not report it. */
-	if (newest < APPLY_VERSION_FLOOR)
-		newest = APPLY_VERSION_FLOOR;
 	out->newest = newest < APPLY_VERSION_NEWEST ? (enum apply_version)newest
 						    : APPLY_VERSION_NEWEST;
 	json_decref(store);
@@ -265,7 +241,7 @@ upgrade_apply(
 		    err, "the upgrade may be incomplete, and can be repeated");
 	if (versions.used < APPLY_VERSION_FLOOR)
 		return error_set(err, STATUS_INVALID,
-		    "only the table format was upgraded, because a key starts "
+		    "the format was not upgraded, because a key starts "
 		    "with %u or more bytes of 0xff; rename that key",
 		    KEY_MARK_BYTES_MAX);
 	return STATUS_OK;
@@ -274,27 +250,22 @@ upgrade_apply(
 enum exit_code
 kvctl_upgrade_format(const struct kvctl *kvctl)
 {
-	static const char *const releases[APPLY_VERSION_NEWEST] = {
-	    [APPLY_VERSION_FLOOR] = "0.5.0",
-	    [APPLY_VERSION_0_6] = "0.6.0",
-	    [APPLY_VERSION_0_7] = "0.7.0"};
 	struct apply_versions versions;
 	struct error err;
 
 	if (read_apply_versions(kvctl, &versions, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	if (versions.used == 0)
+	if (versions.newest < APPLY_VERSION_0_7)
 		return kvctl_say(EXIT_REFUSED,
-		    "the node must run 0.5.0 or later; to upgrade the format "
-		    "of an earlier release, use that release's kvctl");
-	if (upgrade_tables(kvctl, &err) != STATUS_OK ||
-	    (versions.used < versions.newest &&
-		upgrade_apply(kvctl, versions.newest, &err) != STATUS_OK))
+		    "the node runs a release before " VERSION_PREVIOUS
+		    "; upgrade the node first");
+	if (versions.used < versions.newest &&
+	    upgrade_apply(kvctl, versions.newest, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	if (versions.newest < APPLY_VERSION_NEWEST)
 		return kvctl_say(EXIT_DONE,
-		    "note: the node runs %s, so it has only that release's "
-		    "format; upgrade the node, and run the command again",
-		    releases[versions.newest]);
+		    "note: the node runs " VERSION_PREVIOUS
+		    ", so it has only that release's format; upgrade the node, "
+		    "and run the command again");
 	return EXIT_DONE;
 }
