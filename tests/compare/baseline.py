@@ -2,7 +2,7 @@
 
 import os
 
-from upgrade.releases import released
+from upgrade.releases import PREVIOUS, released
 
 
 def find_build(name: str) -> str:
@@ -14,4 +14,4 @@ def find_build(name: str) -> str:
 
 
 def baseline_build() -> str:
-    return find_build(os.environ.get("BASELINE") or "0.4.0")
+    return find_build(os.environ.get("BASELINE") or PREVIOUS)

@@ -48,7 +48,7 @@ deps-releases: deps-upgrade
 
 # The packages replace an installation of this release from the source.
 deps-replaced-release: deps-upgrade
-	@./tests/support/nodes/released.sh 0.4.0
+	@./tests/support/nodes/released.sh 0.7.0
 
 # Debian has the source of Go's packages, which are built without modules.
 CLIENTS := $(BUILD)/clients

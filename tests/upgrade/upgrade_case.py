@@ -201,41 +201,18 @@ class UpgradeCase(unittest.TestCase):
         node.end_clean()
 
 
-class WithAllTypes(UpgradeCase):
-    """Each release also changes the other's values of every type."""
+class WithDocuments(UpgradeCase):
+    """Each release also changes the other's values of every type, up to JSON
+    documents and a search index."""
 
     def begin(self, nodes):
         self.nodes = nodes
-        self.values = AllTypes(self, SEED)
+        self.workloads = [kind(self, SEED)
+                          for kind in (AllTypes, LaterFeatures, Documents)]
         super().begin(nodes)
 
     def go_on(self):
         super().go_on()
-        self.values.change(self.nodes[0])
-        self.values.check(*self.nodes)
-
-
-class WithLaterFeatures(WithAllTypes):
-    """Also with groups, field deadlines, functions, long strings and limits."""
-
-    def begin(self, nodes):
-        self.features = LaterFeatures(self, SEED)
-        super().begin(nodes)
-
-    def go_on(self):
-        super().go_on()
-        self.features.change(self.nodes[0])
-        self.features.check(*self.nodes)
-
-
-class WithDocuments(WithLaterFeatures):
-    """Also with JSON documents, a search index and a sparse hash."""
-
-    def begin(self, nodes):
-        self.documents = Documents(self, SEED)
-        super().begin(nodes)
-
-    def go_on(self):
-        super().go_on()
-        self.documents.change(self.nodes[0])
-        self.documents.check(*self.nodes)
+        for workload in self.workloads:
+            workload.change(self.nodes[0])
+            workload.check(*self.nodes)
