@@ -33,7 +33,7 @@ has_data(const char *key)
 	size_t size = strcspn(key, "/");
 
 	text_copy(store, sizeof(store), slice_of(key, size));
-	/* The object that stops release 0.5.0 is constant, and unencrypted. */
+	/* The object in TIMELINE_FENCE_NAME is constant, and unencrypted. */
 	return size == sizeof(store) - 1 && bucket_is_hex(store, size) &&
 	    key[size] == '/' && key[strlen(key) - 1] != '/' &&
 	    bucket_flagged_length(key) == 0 &&

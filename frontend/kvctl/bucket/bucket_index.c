@@ -125,8 +125,7 @@ bucket_index_encode(const struct bucket_index *index, struct buffer *out)
 	json_t *files = json_array();
 	char store[BUCKET_STORE_TEXT_BYTES];
 	struct buffer text = {0};
-	/* 0.5.0 would take a stale backup for the newest, and keep only it. */
-	int version = bucket_index_is_stale(index) ? 2 : 1;
+	int version = 1;
 	json_t *backup;
 
 	for (size_t i = 0; i < index->directory_count; i++)
@@ -134,7 +133,7 @@ bucket_index_encode(const struct bucket_index *index, struct buffer *out)
 		    directories, json_string(index->directories[i].path));
 	for (size_t i = 0; i < index->file_count; i++) {
 		json_array_append_new(files, encode_file(&index->files[i]));
-		if (needs_version_2(&index->files[i]) && !index->has_version_1)
+		if (needs_version_2(&index->files[i]))
 			version = 2;
 	}
 	hex_format(store, position->store_id, STORE_ID_BYTES);
@@ -265,7 +264,6 @@ decode_backup(const json_t *backup, struct bucket_index *out)
 
 	text_copy(position->name, BACKUP_NAME_BYTES, slice_of_string(name));
 	provenance_decode(backup, &out->provenance);
-	out->has_version_1 = field_number(backup, "version") == 1;
 	return field_number(backup, "version") >= 1 && backup_is_name(name) &&
 	    bucket_parse_store(
 		field_text(backup, "store_id"), position->store_id) &&

@@ -25,8 +25,6 @@ struct bucket_index {
 	struct archive_backup position;
 	uint64_t order; /* as in struct backup */
 	struct provenance provenance;
-	/* If false, it is encoded with the lowest version that it needs. */
-	bool has_version_1;
 	struct bucket_file *files; /* sorted by name, once it is decoded */
 	size_t file_count;
 	struct bucket_file *directories; /* only paths; parents come first */

@@ -119,14 +119,6 @@ name_backup(const struct s3_client *client,
 		made_ms += 1000;
 	} while (is_taken(list, name));
 	index->order = backup_order_next(name, list);
-	/*
-	 * 0.5.0 orders an index of version 2 by its name. After a wrong clock
-	 * it would then restore an older backup as the newest.
-	 */
-	index->has_version_1 = false;
-	for (size_t i = 0; i < list->count; i++)
-		index->has_version_1 |= catalog->indexes[i].has_version_1 &&
-		    list->backups[i].order >= backup_order_name_time(name);
 }
 
 static enum status

@@ -263,33 +263,3 @@ timeline_put_piece(const struct timeline_place *place,
 	buffer_deinit(&bytes);
 	return status;
 }
-
-enum status
-timeline_put_fence(const struct timeline_place *place, struct error *err)
-{
-	struct timeline_place fence = *place;
-	char key[S3_KEY_BYTES_MAX];
-	struct buffer bytes = {0};
-	struct s3_listing listing;
-	struct s3_payload payload;
-	enum status status;
-	bool is_there;
-
-	memcpy(fence.name, TIMELINE_FENCE_NAME, BACKUP_NAME_BYTES);
-	timeline_key(&fence, "", key);
-	if (s3_list(place->client, key, S3_RECURSIVE, &listing, err) !=
-	    STATUS_OK)
-		return err->code;
-	is_there = s3_listing_find(&listing, TIMELINE_STATE_NAME) != NULL;
-	s3_listing_deinit(&listing);
-	if (is_there)
-		return STATUS_OK;
-	timeline_key(&fence, TIMELINE_STATE_NAME, key);
-	archive_object_seal(
-	    slice_of_string("{\"version\":2}"), SLICE_EMPTY, &bytes);
-	s3_payload_of_bytes(buffer_slice(&bytes), &payload);
-	/* Release 0.5.0 must be able to read it, so it is never encrypted. */
-	status = s3_put_unencrypted(place->client, key, &payload, err);
-	buffer_deinit(&bytes);
-	return status;
-}

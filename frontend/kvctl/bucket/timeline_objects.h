@@ -15,7 +15,7 @@
 #include "frontend/kvctl/s3/s3_client.h"
 #include "storaged/backup/backup_folder.h"
 
-/* Holds only the object that makes release 0.5.0 refuse the archive. */
+/* Not a timeline: releases 0.6.0 and 0.7.0 store one constant object there. */
 #define TIMELINE_FENCE_NAME "1970-01-01T00-00-00Z"
 
 struct timeline_place {
@@ -99,12 +99,5 @@ enum status timeline_get_provenance(const struct timeline_place *place,
 enum status timeline_put_piece(const struct timeline_place *place,
     const struct archive_piece *piece, const struct piece_content *content,
     struct error *err) MUST_CHECK;
-
-/*
- * Makes the kvctl of release 0.5.0 refuse the store's archive. It would not see
- * the pieces, and so would restore an old state as the newest.
- */
-enum status timeline_put_fence(
-    const struct timeline_place *place, struct error *err) MUST_CHECK;
 
 #endif

@@ -139,19 +139,6 @@ rename_timeline(
 	return STATUS_OK;
 }
 
-/* Sets *reason if the local timeline does not continue the uploaded one. */
-static enum status
-seek_record(struct timeline_upload *upload, struct journal_mark mark,
-    const char **reason, struct error *err)
-{
-	enum status status = segment_cursor_seek(&upload->cursor, mark, err);
-
-	if (status == STATUS_CONFLICT)
-		*reason = "has writes that this node lacks, as after cloning "
-			  "or a rollback of its disk";
-	return status;
-}
-
 /*
  * Continues after a piece or mark. Sets *reason if the timeline in the bucket
  * cannot be continued.
@@ -173,9 +160,13 @@ resume_after(struct timeline_upload *upload, const struct archive_piece *piece,
 	if (status != STATUS_OK)
 		return status;
 	piece_builder_resume(&upload->builder, piece, &content);
-	return seek_record(upload,
+	status = segment_cursor_seek(&upload->cursor,
 	    (struct journal_mark){piece->last_sequence, content.last_checksum},
-	    reason, err);
+	    err);
+	if (status == STATUS_CONFLICT)
+		*reason = "has writes that this node lacks, as after cloning "
+			  "or a rollback of its disk";
+	return status;
 }
 
 static enum status upload_mark(struct timeline_upload *upload,
@@ -263,45 +254,36 @@ is_at_gap(const struct timeline_upload *upload)
 	    : upload->cursor.next_sequence != last->last_sequence + 1;
 }
 
-/*
- * The kvctl of release 0.5.0 may have uploaded what precedes the cursor, before
- * an upgrade or during a downgrade. The cursor stays, so the layouts overlap.
- */
+/* Sets *reason if the timeline has segments, which release 0.5.0 uploaded. */
 static enum status
-join_first_layout(
-    struct timeline_upload *upload, const char **reason, struct error *err)
+check_layout(const struct timeline_upload *upload, const char **reason,
+    struct error *err)
 {
-	uint64_t next_sequence = upload->cursor.next_sequence;
 	struct timeline_segments segments;
-	struct journal_mark last = {0};
+	bool has_segments;
 
 	if (timeline_segments_read(&upload->place, &segments, err) != STATUS_OK)
 		return err->code;
-	if (segments.state.count > 0)
-		last = segments.state.segments[segments.state.count - 1].last;
+	has_segments = segments.state.count > 0;
 	timeline_segments_deinit(&segments);
-	if (last.sequence == 0 || last.sequence + 1 < next_sequence)
+	if (!has_segments)
 		return STATUS_OK;
-	if (seek_record(upload, last, reason, err) != STATUS_OK)
-		return err->code;
-	upload->covered_sequence = next_sequence;
-	return segment_cursor_seek(
-	    &upload->cursor, (struct journal_mark){next_sequence - 1, 0}, err);
+	*reason = "has an earlier layout";
+	return error_set(err, STATUS_CONFLICT, "the timeline %s", *reason);
 }
 
 static enum status
 load(struct timeline_upload *upload, struct error *err)
 {
 	const char *reason = NULL;
-	enum status status = timeline_put_fence(&upload->place, err);
+	enum status status;
 
 	upload->is_idle = false;
 	upload->complete_s = 0;
-	if (status == STATUS_OK)
-		status = resume_pieces(upload, &reason, err);
+	status = resume_pieces(upload, &reason, err);
 	if (status == STATUS_OK &&
 	    (upload->builder.last.kind == PIECE_NONE || is_at_gap(upload)))
-		status = join_first_layout(upload, &reason, err);
+		status = check_layout(upload, &reason, err);
 	upload->is_loaded = upload->is_checked = status == STATUS_OK;
 	return reason != NULL ? rename_timeline(upload, reason, err) : status;
 }

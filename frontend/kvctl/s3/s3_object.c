@@ -8,15 +8,6 @@
 #include "frontend/kvctl/s3/s3_upload.h"
 
 enum status
-s3_put_unencrypted(struct s3_client *client, const char *key,
-    const struct s3_payload *payload, struct error *err)
-{
-	if (s3_marker_check(client, err) != STATUS_OK)
-		return err->code;
-	return s3_upload_run(client, key, payload, false, err);
-}
-
-enum status
 s3_put(struct s3_client *client, const char *key,
     const struct s3_payload *payload, struct error *err)
 {

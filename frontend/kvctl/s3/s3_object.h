@@ -10,10 +10,6 @@
 
 #include "frontend/kvctl/s3/s3_client.h"
 
-/* s3_put() for constant content that a reader without a key must see. */
-enum status s3_put_unencrypted(struct s3_client *client, const char *key,
-    const struct s3_payload *payload, struct error *err) MUST_CHECK;
-
 /*
  * Downloads an object, but stores nothing. CORRUPT: it has other content, or
  * s3_confirm_sse() does not confirm it.

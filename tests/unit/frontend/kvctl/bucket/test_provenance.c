@@ -92,7 +92,6 @@ an_index_with_provenance_keeps_version_1(void)
 	golden_compare("bucket-index-provenance", buffer_slice(&bytes));
 	ASSERT_OK(
 	    bucket_index_decode(buffer_slice(&bytes), &index, &err), &err);
-	CU_ASSERT(index.has_version_1);
 	assert_is_example(&index.provenance);
 	bucket_index_deinit(&index);
 	buffer_deinit(&bytes);
