@@ -68,11 +68,10 @@ print_json(const char *time, const struct command *command,
 	json_t *row = json_pack(
 	    "{s:s, s:i}", "time", time, "database", (int)deletion->database);
 
-	/* Programs for 0.6.0 expect both bounds in every row. */
-	output_set(row, "start", command->key);
-	output_set(row, "end",
-	    command->op == COMMAND_DELETE_RANGE ? command->value
-						: command->key);
+	if (command->op == COMMAND_DELETE_RANGE) {
+		output_set(row, "start", command->key);
+		output_set(row, "end", command->value);
+	}
 	if (deletion->command != NULL) {
 		json_object_set_new(
 		    row, "command", json_string(deletion->command));

@@ -140,9 +140,6 @@ import_contents_json(const struct import_contents *contents)
 	json_object_set_new(lost, "modules", modules);
 	output_set_number(lost, "function_libraries", contents->lost_libraries);
 	output_set_number(lost, "module_data", contents->module_data);
-	/* Programs written for release 0.3.0 read these two. */
-	output_set_number(lost, "consumer_groups", 0);
-	output_set_number(lost, "timed_fields", 0);
 	return json_pack("{s:i, s:o, s:I, s:I, s:o}", "rdb_version",
 	    (int)contents->version, "keys", keys, "function_libraries",
 	    (json_int_t)contents->libraries, "search_indexes",
