@@ -3,7 +3,7 @@
 programs_of_node='server storaged frontend exporter replicator script archiver'
 programs_of_node="$programs_of_node saver sharder indexer"
 
-# Prints the release of the sources, such as "0.2.0".
+# Prints the release of the sources, such as "0.8.0".
 source_release() {
 	sed -n 's/^#define KVSTORE_VERSION "\(.*\)"$/\1/p' common/base/version.h
 }

@@ -71,7 +71,7 @@ store_record_decode(
 	    ? STATUS_OK
 	    : error_set(err, STATUS_CORRUPT,
 		  "the store's file " NAME " is damaged, or from a later "
-		  "release; without it, the store counts as one of 0.4.0");
+		  "release; without it, the store counts as adopted");
 }
 
 /* The server reports a damaged identity, and a repair restores the same id. */

@@ -196,7 +196,6 @@ containers:
       failureThreshold: 6
     readinessProbe:
       httpGet:
-        # An image before 0.5.0 ignores the query.
         path: /readyz?for=traffic
         port: metrics
         scheme: {{ $scheme }}
