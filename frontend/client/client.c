@@ -52,9 +52,6 @@ client_log_in(struct client *client, const struct client_options *options,
 		request.value = slice_of_string(options->other_secret);
 		status = client_call(client, &request, out, err);
 	}
-	if (out->failure.status == FRAME_STATUS_UNKNOWN_OPCODE)
-		return error_set(err, STATUS_VERSION,
-		    "the server's release does not support users");
 	return status;
 }
 
@@ -290,13 +287,13 @@ status_of(const struct frame_failure *failure)
 	case FRAME_STATUS_NOT_INTEGER:
 	case FRAME_STATUS_OVERFLOW:
 	case FRAME_STATUS_INVALID:
-	case FRAME_STATUS_UNKNOWN_OPCODE:
 	case FRAME_STATUS_KEY_SIZE:
 	case FRAME_STATUS_VALUE_SIZE:
 	case FRAME_STATUS_TOO_LARGE:
 	case FRAME_STATUS_FORBIDDEN:
 	case FRAME_STATUS_WRONG_TYPE:
 		return STATUS_INVALID;
+	case FRAME_STATUS_UNKNOWN_OPCODE:
 	case FRAME_STATUS_VERSION:
 		return STATUS_VERSION;
 	case FRAME_STATUS_BUSY:
@@ -394,7 +391,12 @@ judge_reply(const struct frame_reply *reply, struct error *err)
 	const struct frame_failure *failure = &reply->failure;
 	enum status status = status_of(failure);
 
-	if (status != STATUS_OK)
+	if (failure->status == FRAME_STATUS_UNKNOWN_OPCODE)
+		error_set(err, status,
+		    "%s: the node's release does not support this request; "
+		    "upgrade the node",
+		    frame_opcode_name(reply->opcode));
+	else if (status != STATUS_OK)
 		error_set(err, status, "%s: %s%s%s%.*s",
 		    frame_opcode_name(reply->opcode),
 		    status == STATUS_UNKNOWN ? "the outcome is unknown: " : "",

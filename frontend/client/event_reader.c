@@ -29,22 +29,6 @@ event_reader_deinit(struct event_reader *reader)
 	buffer_deinit(&reader->place);
 }
 
-/* Asks each node until one knows what is asked: others may be older. */
-static enum status
-ask(struct failover *nodes, const struct frame_request *request,
-    struct frame_reply *reply, struct error *err)
-{
-	for (size_t left = nodes->endpoint_count; left > 0; left--) {
-		if (failover_call(nodes, request, reply, err) == STATUS_OK)
-			return STATUS_OK;
-		if (reply->failure.status != FRAME_STATUS_UNKNOWN_OPCODE)
-			return err->code;
-		failover_leave(nodes);
-	}
-	return error_set(err, STATUS_VERSION,
-	    "the node's release does not support watching for changes");
-}
-
 /* Makes events come from some node. */
 static enum status
 begin(struct event_reader *reader, struct frame_reply *reply, struct error *err)
@@ -59,7 +43,7 @@ begin(struct event_reader *reader, struct frame_reply *reply, struct error *err)
 
 	if (reader->begun_ns != 0 && now_ns - reader->begun_ns < SHORT_NS)
 		sleep_ms(PAUSE_MS);
-	if (ask(reader->nodes, &request, reply, err) != STATUS_OK) {
+	if (failover_call(reader->nodes, &request, reply, err) != STATUS_OK) {
 		/* No node in time is not the same as no event. */
 		if (err->code == STATUS_TIMEOUT)
 			err->code = STATUS_UNAVAILABLE;

@@ -20,7 +20,8 @@ static struct node_identity
 describe_report(const struct shard_report *report)
 {
 	const struct slot_table *table = report->info.table;
-	struct node_identity identity = {.is_cluster = report->is_cluster,
+	struct node_identity identity = {.is_known = true,
+	    .is_cluster = report->is_cluster,
 	    .is_enabled = report->is_enabled,
 	    .instance_id = report->instance_id,
 	    .generation = report->info.generation};
@@ -36,21 +37,6 @@ describe_report(const struct shard_report *report)
 	return identity;
 }
 
-static enum status
-ask_store_id(struct client *client, struct node_identity *identity,
-    struct frame_reply *reply, struct error *err)
-{
-	const struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
-	struct slice id;
-
-	if (client_call(client, &request, reply, err) != STATUS_OK)
-		return err->code;
-	id = frame_reply_info(reply, "store_id");
-	if (id.size > 0 && id.size < sizeof(identity->store_id))
-		memcpy(identity->store_id, id.data, id.size);
-	return STATUS_OK;
-}
-
 enum status
 node_identity_ask(struct client *client, struct node_identity *out,
     struct frame_reply *reply, struct error *err)
@@ -58,27 +44,17 @@ node_identity_ask(struct client *client, struct node_identity *out,
 	const struct frame_request request = {
 	    .opcode = FRAME_OPCODE_SHARD, .flags = FRAME_CONSISTENCY_LOCAL};
 	enum status status = client_call(client, &request, reply, err);
-	struct node_identity identity;
 	struct shard_report report;
 
-	/* Before 0.5.0, a node has no shards, and names no cluster. */
-	*out = (struct node_identity){
-	    .is_known = reply->failure.status == FRAME_STATUS_UNKNOWN_OPCODE};
-	if (out->is_known)
-		return STATUS_OK;
+	*out = (struct node_identity){0};
 	if (status != STATUS_OK)
 		return status;
 	if (shard_report_decode(reply->bytes, &report, err) != STATUS_OK) {
 		reply->failure.status = FRAME_STATUS_INTERNAL;
 		return err->code;
 	}
-	identity = describe_report(&report);
+	*out = describe_report(&report);
 	shard_report_deinit(&report);
-	if (!identity.is_sharded &&
-	    ask_store_id(client, &identity, reply, err) != STATUS_OK)
-		return err->code;
-	*out = identity;
-	out->is_known = true;
 	return STATUS_OK;
 }
 
@@ -92,13 +68,8 @@ bool
 node_identity_has_same_data(
     const struct node_identity *known, const struct node_identity *found)
 {
-	/* In 0.5.0, `kvctl cluster found` gives the store a new instance. */
-	bool is_converted = !known->is_cluster && found->is_cluster &&
-	    known->store_id[0] != '\0' &&
-	    strcmp(known->store_id, found->store_id) == 0;
-
 	return known->instance_id == 0 || found->instance_id == 0 ||
-	    is_same_instance(known, found) || is_converted;
+	    is_same_instance(known, found);
 }
 
 static enum status
@@ -166,8 +137,8 @@ node_identity_format(const struct node_identity *identity, struct buffer *out)
 	    identity->instance_id, identity->is_cluster, identity->is_sharded,
 	    identity->shard);
 	hex_append(out, identity->deployment_id, DEPLOYMENT_ID_BYTES);
-	buffer_printf(out, " store %s\n",
-	    identity->store_id[0] != '\0' ? identity->store_id : "-");
+	/* The previous release requires this field. */
+	buffer_printf(out, " store -\n");
 }
 
 bool
@@ -180,9 +151,9 @@ node_identity_parse(const char *text, struct node_identity *out)
 
 	if (sscanf(text,
 		"instance %16" SCNx64
-		" cluster %c sharded %c shard %3u of %32s store %32s",
+		" cluster %c sharded %c shard %3u of %32s",
 		&identity.instance_id, &is_cluster, &is_sharded,
-		&identity.shard, deployment, identity.store_id) != 6)
+		&identity.shard, deployment) != 5)
 		return false;
 	for (size_t i = 0; i < DEPLOYMENT_ID_BYTES; i++) {
 		int byte = text_hex_byte(slice_of(&deployment[2 * i], 2));
@@ -193,8 +164,6 @@ node_identity_parse(const char *text, struct node_identity *out)
 	}
 	identity.is_cluster = is_cluster == '1';
 	identity.is_sharded = is_sharded == '1';
-	if (strcmp(identity.store_id, "-") == 0)
-		identity.store_id[0] = '\0';
 	*out = identity;
 	return true;
 }

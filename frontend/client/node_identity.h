@@ -15,7 +15,6 @@
 #include "common/base/status.h"
 
 #define NODE_DEPLOYMENT_ID_BYTES 16
-#define NODE_STORE_ID_BYTES 33
 #define NODE_IDENTITY_LINE_BYTES 160
 
 struct buffer;
@@ -32,10 +31,9 @@ struct node_identity {
 	bool has_joined; /* its slot table names this instance */
 	unsigned shard; /* 0: it has no slot table */
 	uint8_t deployment_id[NODE_DEPLOYMENT_ID_BYTES];
-	/* 0: a release before 0.5.0, or a node that is in no cluster yet. */
+	/* 0: the node is in no cluster yet. */
 	uint64_t instance_id;
 	uint64_t generation;
-	char store_id[NODE_STORE_ID_BYTES]; /* empty if it is sharded */
 };
 
 /* The conditions on the node that receives a request. */

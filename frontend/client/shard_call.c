@@ -15,9 +15,6 @@ shard_call(struct client *client, uint8_t flags, struct shard_report *out,
 	enum status status = client_call(client, &request, &reply, err);
 
 	*out = (struct shard_report){0};
-	if (reply.failure.status == FRAME_STATUS_UNKNOWN_OPCODE)
-		return error_set(err, STATUS_VERSION,
-		    "the server's release does not support shards");
 	if (status != STATUS_OK)
 		return status;
 	status = shard_report_decode(reply.bytes, out, err);

@@ -33,7 +33,7 @@ $(call library,frontend/kvctl,\
     db/cluster_log.c db/db_verbs.c db/dump_verb.c \
     export/export_redis.c export/export_switch.c export/export_verb.c \
     export/export_json.c export/export_libraries.c export/export_pipe.c \
-    export/export_scan.c export/export_source.c export/export_target.c \
+    export/export_source.c export/export_target.c \
     export/export_volume.c export/export_writer.c cli/temporary_file.c \
     formats/aof_files.c formats/import_commands.c formats/import_contents.c \
     formats/import_csv.c formats/import_item.c \

@@ -37,11 +37,7 @@ frame_event_next(struct slice *list, struct frame_event *out)
 	    !u64_take(&bytes, &out->ttl_ms))
 		return false;
 	out->has_value = bits & FRAME_EVENT_HAS_VALUE;
-	if (!sized_take(&bytes, &out->place) ||
-	    !sized_take(&bytes, &out->cause) ||
-	    !sized_take(&bytes, &out->key) || !sized_take(&bytes, &out->value))
-		return false;
-	/* Earlier releases end here, and know a watch of one database alone. */
-	(void)!u8_take(&bytes, &out->database);
-	return true;
+	return sized_take(&bytes, &out->place) &&
+	    sized_take(&bytes, &out->cause) && sized_take(&bytes, &out->key) &&
+	    sized_take(&bytes, &out->value) && u8_take(&bytes, &out->database);
 }

@@ -18,13 +18,10 @@
 static const struct {
 	enum frame_status status;
 	const char *prefix;
-	const char *old_phrase; /* servers up to 0.5.0 send no prefix */
 } details[FRAME_DETAIL_COUNT] = {
     [FRAME_DETAIL_NONE] = {.prefix = ""},
-    [FRAME_DETAIL_OVER_QUOTA] = {FRAME_STATUS_NO_SPACE,
-	"over_quota: ", "can be evicted"},
-    [FRAME_DETAIL_TLS_REQUIRED] = {FRAME_STATUS_FORBIDDEN,
-	"tls_required: ", "this port requires TLS"},
+    [FRAME_DETAIL_OVER_QUOTA] = {FRAME_STATUS_NO_SPACE, "over_quota: "},
+    [FRAME_DETAIL_TLS_REQUIRED] = {FRAME_STATUS_FORBIDDEN, "tls_required: "},
 };
 
 static void
@@ -367,15 +364,10 @@ take_success(struct slice *payload, struct frame_reply *out)
 static enum frame_detail
 decode_detail(enum frame_status status, struct slice *text)
 {
-	for (unsigned i = FRAME_DETAIL_NONE + 1; i < FRAME_DETAIL_COUNT; i++) {
-		const char *phrase = details[i].old_phrase;
-
+	for (unsigned i = FRAME_DETAIL_NONE + 1; i < FRAME_DETAIL_COUNT; i++)
 		if (details[i].status == status &&
-		    (text_take(text, details[i].prefix) ||
-			memmem(text->data, text->size, phrase,
-			    strlen(phrase)) != NULL))
+		    text_take(text, details[i].prefix))
 			return (enum frame_detail)i;
-	}
 	return FRAME_DETAIL_NONE;
 }
 

@@ -125,7 +125,7 @@ void kvstore_set_database(struct kvstore *store, unsigned database);
 /*
  * Limits scans, range deletions and watches of database 0, from the next one
  * on, to the keys of the endpoints' own shard. All endpoints must then be nodes
- * of one shard, of release 0.5.0 or later. Off by default.
+ * of one shard. Off by default.
  */
 void kvstore_set_local(struct kvstore *store, bool is_local);
 
@@ -232,10 +232,7 @@ struct kvstore_cursor *kvstore_scan(struct kvstore *store,
 struct kvstore_cursor *
 kvstore_scan_prefix(struct kvstore *store, struct kvstore_bytes prefix);
 
-/*
- * Has a cursor that was just made go from the last key to the first. The node's
- * release must be 0.3.0 or later, else the scan ends in INVALID.
- */
+/* Has a cursor that was just made go from the last key to the first. */
 void kvstore_cursor_reverse(struct kvstore_cursor *cursor);
 
 /* False at the end and after a failure. With NULL for `value`, keys alone. */
@@ -362,7 +359,7 @@ kvstore_batch_result(const struct kvstore_batch *batch, size_t index);
 /* Removes all requests and results, for the next ones. */
 void kvstore_batch_clear(struct kvstore_batch *batch);
 
-/* The library's release: "0.2.0". */
+/* The library's release, such as "0.8.0". */
 const char *kvstore_version(void);
 
 #ifdef __cplusplus

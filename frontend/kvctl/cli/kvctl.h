@@ -115,9 +115,6 @@ bool kvctl_is_interrupted(void);
  */
 const char *kvctl_node_trouble(json_t *facts);
 
-/* Describes the irreversible step of an upgrade, or returns NULL. */
-const char *kvctl_irreversible_step(const struct kvctl *kvctl);
-
 /* A function for each verb. */
 #define VERB(word, second, function, ...) \
 	enum exit_code function(const struct kvctl *kvctl);

@@ -123,12 +123,8 @@ cluster_ask_node(
     const struct kvctl *kvctl, const json_t *node, struct error *err)
 {
 	struct cluster_request request = request_on(CLUSTER_NODE, node);
-	json_t *answer = ask_object(kvctl, &request, err);
 
-	/* A replicator of 0.1.0 refuses the request as malformed. */
-	if (answer == NULL && err->code == STATUS_INVALID)
-		err->code = STATUS_VERSION;
-	return answer;
+	return ask_object(kvctl, &request, err);
 }
 
 enum status

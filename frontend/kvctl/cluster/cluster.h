@@ -31,8 +31,7 @@ enum status cluster_ask(const struct kvctl *kvctl, enum cluster_verb verb,
 
 /*
  * What the server of a node, which is in a status, says of itself, and of a
- * reload (supervisor/control/requests.h). NULL on failure; VERSION: it is of
- * release 0.1.0, and does not tell.
+ * reload (supervisor/control/requests.h). NULL on failure.
  */
 json_t *cluster_ask_node(
     const struct kvctl *kvctl, const json_t *node, struct error *err);

@@ -126,20 +126,6 @@ advise_on_disk(const json_t *member, struct buffer *out)
 		    field_text(member, "name"));
 }
 
-/* Nodes up to 0.5.0 report no kind, so their text has to show it. */
-static bool
-trouble_is(const json_t *trouble, const char *kind)
-{
-	const char *text = field_text(trouble, "text");
-	const char *old_kind = strstr(text, "no TLS") != NULL ? "tls"
-	    : strcmp(text, "has not answered") == 0           ? "silent"
-							      : "other";
-
-	return json_object_get(trouble, "kind") != NULL
-	    ? field_is(trouble, "kind", kind)
-	    : strcmp(old_kind, kind) == 0;
-}
-
 bool
 cluster_is_refused(const json_t *status, const json_t *member, long long now_s)
 {
@@ -153,7 +139,7 @@ cluster_is_refused(const json_t *status, const json_t *member, long long now_s)
 	json_array_foreach(json_object_get(status, "troubles"), i, trouble)
 	{
 		if (field_is(trouble, "peer", field_text(member, "name")) &&
-		    trouble_is(trouble, "tls"))
+		    field_is(trouble, "kind", "tls"))
 			return true;
 	}
 	return end_s != 0 && end_s <= now_s;
@@ -333,7 +319,7 @@ advise_on_peers(const json_t *status, struct buffer *out)
 
 		/* That a member is away is told already, not why. */
 		if (member == NULL || field_is_true(member, "up") ||
-		    !trouble_is(trouble, "silent"))
+		    !field_is(trouble, "kind", "silent"))
 			buffer_printf(out, "%s reports about %s: it %s\n",
 			    field_text(status, "node"),
 			    field_text(trouble, "peer"),

@@ -75,7 +75,7 @@ judge(const json_t *status, const json_t *awaited, struct error *err)
 	return STATUS_OK;
 }
 
-/* Checks that all of the node's workers serve. Older nodes do not report it. */
+/* Checks that all of the node's workers serve. */
 static enum status
 check_workers(
     const struct kvctl *kvctl, const json_t *member, struct error *err)
@@ -86,7 +86,7 @@ check_workers(
 	enum status status = STATUS_OK;
 
 	if (node == NULL)
-		status = err->code == STATUS_VERSION ? STATUS_OK : STATUS_BUSY;
+		status = STATUS_BUSY;
 	else if (strcmp(state, "ready") != 0)
 		status = error_set(err, STATUS_BUSY,
 		    "%s is %s: run kvctl status on that node",
@@ -479,7 +479,6 @@ run(const struct kvctl *kvctl, bool is_upgrade)
 	bool is_dry = arguments_has(kvctl->arguments, OPTION_DRY_RUN);
 	const json_t *members[MEMBERS_MAX];
 	json_t *nodes[MEMBERS_MAX] = {0};
-	const char *step;
 	struct error err;
 	json_t *status = await_all(kvctl, NULL, &err);
 	enum status result = STATUS_OK;
@@ -508,11 +507,6 @@ run(const struct kvctl *kvctl, bool is_upgrade)
 	for (size_t i = 0; i < count; i++)
 		json_decref(nodes[i]);
 	json_decref(status);
-	step = is_dry && is_upgrade && result == STATUS_OK
-	    ? kvctl_irreversible_step(kvctl)
-	    : NULL;
-	if (step != NULL)
-		kvctl_say(EXIT_DONE, "cannot be undone: %s", step);
 	return result == STATUS_OK ? EXIT_DONE : kvctl_fail(&err);
 }
 

@@ -456,7 +456,6 @@ node_client_waits(
 
 	if (status != STATUS_BUSY || moment_ms() > end_ms)
 		return false;
-	/* Earlier releases did not say when to ask again. */
 	sleep_ms(pause_ms > 0 ? pause_ms : PAUSE_MS);
 	return true;
 }

@@ -62,7 +62,7 @@ node_client_call(struct node_client *node, const struct frame_request *request,
 
 /*
  * Like node_client_call(), but repeats a read of a collection with
- * FRAME_WITH_TYPES, which the releases without collections do not know.
+ * FRAME_WITH_TYPES.
  */
 enum status node_client_call_typed(struct node_client *node,
     const struct frame_request *request, struct frame_reply *reply,

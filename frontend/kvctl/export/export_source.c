@@ -214,14 +214,10 @@ write_snapshot(struct attempt *attempt, struct error *err)
 static enum status
 read_shard(struct attempt *attempt, struct error *err)
 {
-	if (request_snapshot(attempt, err) != STATUS_OK)
-		return attempt->reply.failure.status ==
-			FRAME_STATUS_UNKNOWN_OPCODE
-		    ? export_source_scan(attempt->source, err)
-		    : err->code;
-	return confirm_libraries(attempt, err) == STATUS_OK
-	    ? write_snapshot(attempt, err)
-	    : err->code;
+	if (request_snapshot(attempt, err) != STATUS_OK ||
+	    confirm_libraries(attempt, err) != STATUS_OK)
+		return err->code;
+	return write_snapshot(attempt, err);
 }
 
 /* Returns how many shards, from shard 1 on, the file does not have in full. */

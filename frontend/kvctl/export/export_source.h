@@ -2,8 +2,7 @@
  * export_source - reads a node's function libraries and keys for an export.
  *
  * The node sends them from one snapshot. If that is lost with the connection,
- * an export to a file starts over. A node before release 0.5.0 is scanned page
- * by page instead, and a value that exceeds its replies is left out.
+ * an export to a file starts over.
  *
  * Shards are read one after the other, each from its own snapshot. Shard 1 is
  * last, because it has the other databases, and databases must ascend.
@@ -27,7 +26,6 @@ struct export_source {
 	unsigned database; /* the first one */
 	struct buffer resume_key; /* its first key; empty: that of the range */
 	/* Filled in. */
-	uint64_t left_out; /* values that no reply has room for */
 	unsigned forbidden_count; /* databases that this user cannot read */
 	struct error forbidden;
 };
@@ -35,9 +33,5 @@ struct export_source {
 /* Passes everything to the writer, but does not finish it. */
 enum status
 export_source_read(struct export_source *source, struct error *err) MUST_CHECK;
-
-/* The part that reads the keys of an older node, in export_scan.c. */
-enum status
-export_source_scan(struct export_source *source, struct error *err) MUST_CHECK;
 
 #endif

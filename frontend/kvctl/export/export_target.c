@@ -59,6 +59,7 @@ open_part(
     struct export_target *target, struct buffer *last_line, struct error *err)
 {
 	struct file_system *fs = file_system_real();
+	char gap_flag[PATH_BYTES_MAX + sizeof(".gap")];
 	enum status status;
 
 	/* Do not truncate: a running export may hold a lock on the file. */
@@ -72,11 +73,13 @@ open_part(
 		status = file_lock(target->file, err);
 	if (status != STATUS_OK)
 		return status;
-	if (last_line != NULL)
+	/* A part from a node before 0.5.0 has this flag if it lacks values. */
+	snprintf(gap_flag, sizeof(gap_flag), "%s.gap", target->part);
+	if (last_line != NULL && !path_exists(gap_flag))
 		return keep_lines(target, last_line, err);
 	if (file_truncate(target->file, 0, err) != STATUS_OK)
 		return err->code;
-	(void)unlink(target->gap_flag);
+	(void)unlink(gap_flag);
 	return STATUS_OK;
 }
 
@@ -101,8 +104,6 @@ export_target_open(struct export_target *target, const char *path,
 	if (strlen(path) >= PATH_BYTES_MAX ||
 	    snprintf(target->part, PATH_BYTES_MAX, "%s.part", target->path) >=
 		PATH_BYTES_MAX ||
-	    snprintf(target->gap_flag, PATH_BYTES_MAX, "%s.part.gap",
-		target->path) >= PATH_BYTES_MAX ||
 	    snprintf(target->scope, PATH_BYTES_MAX, "%s.part.scope",
 		target->path) >= PATH_BYTES_MAX ||
 	    snprintf(target->store, PATH_BYTES_MAX, "%s.part.store",
@@ -167,7 +168,6 @@ export_target_discard(const struct export_target *target)
 	if (target->file == NULL)
 		return;
 	(void)unlink(target->part);
-	(void)unlink(target->gap_flag);
 	(void)unlink(target->scope);
 	(void)unlink(target->store);
 }

@@ -23,11 +23,8 @@ struct export_target {
 	uint64_t size_bytes;
 	char path[PATH_BYTES_MAX];
 	char part[PATH_BYTES_MAX];
-	/* Exists while FILE.part lacks a value, for a later --continue. */
-	char gap_flag[PATH_BYTES_MAX];
 	char scope[PATH_BYTES_MAX]; /* see export_target_bind() */
-	/* Not in `scope`, whose size release 0.5.0 checks. */
-	char store[PATH_BYTES_MAX];
+	char store[PATH_BYTES_MAX]; /* see export_target_bind_store() */
 };
 
 /*

@@ -228,8 +228,6 @@ abandon(const struct export *export, enum exit_code code)
 static enum exit_code
 finish(struct export *export, enum status status, struct error *err)
 {
-	bool has_gap;
-
 	progress_clear();
 	if (status != STATUS_OK)
 		return abandon(export, kvctl_fail(err));
@@ -246,17 +244,7 @@ finish(struct export *export, enum status status, struct error *err)
 		else
 			note_form(export->path);
 	}
-	has_gap = export->writer.target.file != NULL &&
-	    unlink(export->writer.target.gap_flag) == 0;
-	if (export->source.left_out == 0 && has_gap)
-		return kvctl_say(EXIT_REFUSED,
-		    "the run before --continue left out values that are too "
-		    "large");
-	if (export->source.left_out == 0)
-		return EXIT_DONE;
-	return kvctl_say(EXIT_REFUSED,
-	    "%" PRIu64 " values were too large and were left out",
-	    export->source.left_out);
+	return EXIT_DONE;
 }
 
 static enum exit_code

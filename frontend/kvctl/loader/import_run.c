@@ -40,7 +40,7 @@ struct position {
 	/* The file, as it was then. */
 	uint64_t size_bytes;
 	uint64_t time_ns;
-	/* The second line, which releases before 0.6.0 omit and ignore. */
+	/* The second line, which releases before 0.6.0 omit. */
 	struct node_identity store;
 };
 

@@ -1,7 +1,7 @@
 /*
  * edit_support - finds out how the targets can keep the record of edited
- * documents. Release 0.6.0 kept none, so an import must also work on a node
- * without Lua, and for a user who may run only the source's commands.
+ * documents. An import must also work on a node without Lua, and for a user who
+ * may run only the source's commands.
  */
 #ifndef FRONTEND_KVCTL_MIGRATION_EDIT_SUPPORT_H
 #define FRONTEND_KVCTL_MIGRATION_EDIT_SUPPORT_H

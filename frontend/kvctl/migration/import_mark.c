@@ -62,7 +62,7 @@ import_mark_write(const struct import_mark *mark, struct buffer *out)
 	    words[mark->phase], mark->copy.id[0] != '\0' ? mark->copy.id : "-",
 	    mark->copy.offset, mark->id[0] != '\0' ? mark->id : "-",
 	    mark->position, mark->database, mark->horizon_ms);
-	/* Earlier releases ignore what follows their last field. */
+	/* The remaining fields are optional. */
 	if (mark->holds_fields)
 		buffer_printf(out, HOLDS_FIELDS);
 	if (mark->split_count > 0)

@@ -103,9 +103,7 @@ allow_cross_slot(void *context, struct redis_client *client, struct error *err)
 	if (redis_server_expect(client, 1, err) == STATUS_OK)
 		return STATUS_OK;
 	return err->code == STATUS_INVALID
-	    ? error_wrap(err,
-		  "this import needs release 0.6.0 or later on all shards, and "
-		  "the right +client|cross-slot")
+	    ? error_wrap(err, "this import needs the right +client|cross-slot")
 	    : err->code;
 }
 

@@ -60,7 +60,6 @@ node_writer_deinit(struct node_writer *writer)
 
 /* -- Size limits -- */
 
-/* A node before release 0.4.0 reports no such list, and evicts nothing. */
 static enum status
 check_eviction(struct node_writer *writer, struct error *err)
 {
@@ -76,8 +75,6 @@ check_eviction(struct node_writer *writer, struct error *err)
 	if (node_link_call(&writer->link, &info, &reply, err) != STATUS_OK)
 		return err->code;
 	writer->checked_ms = moment_ms();
-	writer->accepts_any_deadline =
-	    frame_reply_info(&reply, "deadline_ms_max").size > 0;
 	list = frame_reply_info(&reply, "evicting_databases");
 	do {
 		if (list.size == 0)
@@ -439,9 +436,6 @@ node_writer_put(struct node_writer *writer, const struct frame_request *request,
 		entry.sequence = reply.entry.sequence;
 		entry.ttl_ms = 0; /* the key keeps its deadline */
 	}
-	/* A node before release 0.7.0 would refuse the entry. */
-	if (!writer->accepts_any_deadline && entry.ttl_ms > FRAME_TTL_MS_MAX)
-		entry.ttl_ms = FRAME_TTL_MS_MAX;
 	u64_append(&pipeline->entries, number);
 	u64_append(&pipeline->entries, line);
 	u64_append(&pipeline->entries, entry.ttl_ms);

@@ -35,7 +35,6 @@ struct node_writer {
 	struct buffer mark_text; /* empty: there is none */
 	bool is_target[UINT8_MAX + 1]; /* by database */
 	bool has_eviction; /* was found in a target */
-	bool accepts_any_deadline;
 	uint64_t checked_ms;
 
 	struct pipeline {

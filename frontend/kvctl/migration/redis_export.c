@@ -228,25 +228,13 @@ redis_export_read(struct redis_export *export, unsigned database,
     struct error *err)
 {
 	struct frame_request request = {.opcode = FRAME_OPCODE_MULTI_GET,
-	    .flags = (uint8_t)(flags | FRAME_CONSISTENCY_QUORUM),
+	    .flags =
+		(uint8_t)(flags | FRAME_CONSISTENCY_QUORUM | FRAME_NO_TOUCH),
 	    .database = (uint8_t)database,
 	    .list = keys,
 	    .count = count};
-	enum status status;
 
-	if (!export->lacks_no_touch) {
-		struct frame_request inspection = request;
-
-		inspection.flags |= FRAME_NO_TOUCH;
-		status =
-		    failover_call(&export->node.nodes, &inspection, out, err);
-		if (status != STATUS_INVALID)
-			return status;
-	}
-	/* A node of a release before 0.6.0 refuses that flag. */
-	status = failover_call(&export->node.nodes, &request, out, err);
-	export->lacks_no_touch |= status == STATUS_OK;
-	return status;
+	return failover_call(&export->node.nodes, &request, out, err);
 }
 
 void

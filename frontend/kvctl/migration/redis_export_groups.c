@@ -42,12 +42,9 @@ static enum status
 receive_array(
     struct group_copy *copy, const struct redis_reply **out, struct error *err)
 {
-	/*
-	 * A node of release 0.3.0 has no groups. If the key or a group is gone,
-	 * that change has the key sent again.
-	 */
+	/* If the key or a group is gone, that change has the key sent again. */
 	static const char *const absent[] = {
-	    "ERR unknown", "ERR no such key", "NOGROUP", NULL};
+	    "ERR no such key", "NOGROUP", NULL};
 
 	if (redis_server_receive(copy->node, out, err) != STATUS_OK &&
 	    (*out == NULL || !text_starts_with_any((*out)->text, absent)))

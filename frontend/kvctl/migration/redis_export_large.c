@@ -177,10 +177,7 @@ put_field_deadlines(struct redis_export *export, const struct redis_reply *page,
 			put_field_deadline(
 			    export, words[1 + i], reply[1 + i].integer);
 	arena_deinit(&memory);
-	/* A node of an earlier release has no field deadlines. */
-	return redis_client_has_error(export->large.node, "ERR unknown command")
-	    ? STATUS_OK
-	    : status;
+	return status;
 }
 
 /* Reads a part and queues it; large->is_read once it was the last one. */

@@ -54,7 +54,6 @@ struct redis_export {
 	struct redis_export_options options;
 	struct failover told_by; /* the node that sends the events ... */
 	struct node_link node; /* ... and the one that is read */
-	bool lacks_no_touch; /* that node has refused FRAME_NO_TOUCH */
 	struct redis_target target; /* closed: the export has to begin */
 	char owner[EXPORT_OWNER_BYTES + 1]; /* this export's id */
 	char store[EXPORT_STORE_BYTES + 1]; /* the id of the node's */

@@ -273,8 +273,8 @@ stream_applier_describe_left_out(
 }
 
 /*
- * Release 0.3.0 needed --skip HPEXPIREAT. That has no effect now: a field would
- * keep the deadline of the snapshot, and expire after the source extended it.
+ * --skip HPEXPIREAT has no effect. Otherwise a field would keep the deadline of
+ * the snapshot, and expire after the source has extended it.
  */
 static bool
 is_skipped(const struct stream_applier *applier, struct slice name)

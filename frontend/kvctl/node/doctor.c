@@ -173,8 +173,7 @@ check_worker(struct doctor *doctor, const char *name, const char *role,
 {
 	if (!process->has_no_new_privs)
 		add(doctor->faults,
-		    "%s is not sandboxed, because it runs an earlier release: "
-		    "install this release, and restart it",
+		    "%s is not sandboxed: install this release, and restart it",
 		    name);
 	else if (doctor->has_filters && !process->has_filter)
 		add(doctor->faults,

@@ -27,8 +27,7 @@ facts_source_ask_server(const struct kvctl *kvctl, json_t **out)
 	json_decref(*out);
 	return kvctl_say(EXIT_UNREACHABLE,
 	    "the node's supervisor has not reported its state: it hangs, "
-	    "cannot write its runtime directory, or still runs an earlier "
-	    "release");
+	    "or cannot write its runtime directory");
 }
 
 void

@@ -117,7 +117,7 @@ write_limit(const struct kvctl *kvctl, const struct size_limit *limit)
 	return code;
 }
 
-/* Reads the policy in force. A release before 0.5.0 reports noeviction. */
+/* Reads the policy in force. */
 static enum exit_code
 read_policy(const struct kvctl *kvctl, unsigned *policy)
 {

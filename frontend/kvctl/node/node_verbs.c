@@ -183,7 +183,7 @@ print_store(const json_t *store)
 		printf("DAMAGE     %s\n", field_text(scrub, "damage"));
 }
 
-/* Who may connect; a server of an earlier release does not say. */
+/* Prints who may connect. */
 static void
 print_access(const json_t *answer)
 {
@@ -369,47 +369,6 @@ has_item(const json_t *answer, const char *name, const char *wanted)
 	return false;
 }
 
-#define RAISE_TEXT                                                \
-	"release " KVSTORE_VERSION " raises the store's format, " \
-	"which releases before 0.5.0 cannot open"
-
-/*
- * The running server may be too old to know. Like `cluster upgrade`, this takes
- * the installed release to be that of kvctl.
- */
-const char *
-kvctl_irreversible_step(const struct kvctl *kvctl)
-{
-	struct error ignored;
-	json_t *status;
-	const json_t *store;
-	const char *step = NULL;
-
-	if (control_ask(kvctl, "status", &status, &ignored) != STATUS_OK)
-		return NULL;
-	facts_source_add_store(kvctl, status);
-	store = json_object_get(status, "store");
-	if (!field_is(status, "version", KVSTORE_VERSION) &&
-	    field_number(store, "apply_version") < 2)
-		step = store != NULL
-		    ? RAISE_TEXT
-		    : "possibly, since the store does not reply: " RAISE_TEXT;
-	json_decref(status);
-	return step;
-}
-
-static void
-add_irreversible(const struct kvctl *kvctl, json_t *answer)
-{
-	const char *step = has_item(answer, "workers", "storaged-0")
-	    ? kvctl_irreversible_step(kvctl)
-	    : NULL;
-
-	if (step != NULL)
-		json_object_set_new(
-		    answer, "irreversible", json_pack("[s]", step));
-}
-
 enum exit_code
 kvctl_reload(const struct kvctl *kvctl)
 {
@@ -425,8 +384,6 @@ kvctl_reload(const struct kvctl *kvctl)
 		return code;
 	if (has_item(answer, "changed", "auth.access"))
 		kvctl_user_note(kvctl);
-	if (is_dry)
-		add_irreversible(kvctl, answer);
 	if (kvctl->is_json) {
 		print_json(answer);
 		return code;
@@ -440,7 +397,6 @@ kvctl_reload(const struct kvctl *kvctl)
 		    stdout, "", json_object_get(answer, "connections"), is_dry);
 	print_list(answer, "reconfigured",
 	    is_dry ? "would be reconfigured:" : "reconfigured:");
-	print_list(answer, "irreversible", "cannot be undone:");
 	print_list(answer, "missing",
 	    "not found, so the node could not be started again:");
 	if (json_array_size(json_object_get(answer, "changed")) == 0 &&

@@ -143,7 +143,7 @@ begins_later(const struct branch *later, const struct branch *earlier)
 
 /*
  * Returns true for a sole backup that is a rival of `other` only until that has
- * made a later one, as in 0.6.0. A restore drill may leave such a backup.
+ * made a later one. A restore drill may leave such a backup.
  */
 static bool
 is_stray(const struct branch *branch, const struct branch *other)

@@ -267,8 +267,8 @@ print_offer(void *context, const struct restore_offer *offer)
 }
 
 /*
- * The commands go to standard error, because scripts of 0.6.0 take the last
- * line of the output for the newest backup or range.
+ * The commands go to standard error, so that the last line of the output is the
+ * newest backup or range.
  */
 static void
 print_commands(struct listing *listing)
@@ -314,7 +314,7 @@ print_survey(struct listing *listing)
 	    (survey->place_count == 0 && survey->set_count == 0))
 		return kvctl_say(EXIT_DONE, "note: %s contains no backup",
 		    listing->kvctl->words[0]);
-	/* Scripts of 0.6.0 take every row for one of the URL's own backups. */
+	/* Rows do not name their folder, so list only the URL's own, if any. */
 	for (size_t i = 0; i < survey->place_count; i++) {
 		struct place *place = survey->places[i];
 

@@ -16,8 +16,8 @@ is_in_shard_folder(const struct planner *planner, const char *url)
 }
 
 /*
- * Up to 0.6.0, the backup verbs saw only the stores at the URL, and the shard
- * verbs only "shard-N". Other backups beneath the URL must not stop them now.
+ * The backup verbs prefer the stores at the URL, and the shard verbs "shard-N",
+ * so that other backups beneath the URL do not stop them.
  */
 bool
 planner_covers(const struct planner *planner, const char *url)

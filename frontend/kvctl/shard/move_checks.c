@@ -26,7 +26,7 @@ require_shard(const struct deployment *deployment, unsigned number)
 				       : shard_link_fail(link, &link->failure);
 }
 
-/* Slots must also be able to leave a shard of 0.5.0, or a damaged one. */
+/* Slots must also be able to leave a damaged shard. */
 static void
 measure_source(struct move_sizes *sizes, const struct shard_link *source)
 {

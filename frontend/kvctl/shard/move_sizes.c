@@ -16,10 +16,7 @@ add_part(const struct shard_link *link, struct buffer *cursor,
 	struct frame_reply reply = {0};
 
 	if (shard_link_call(link, &request, &reply, err) != STATUS_OK)
-		return reply.failure.status == FRAME_STATUS_UNKNOWN_OPCODE
-		    ? error_set(err, STATUS_INVALID,
-			  "measuring slots needs release 0.6.0")
-		    : err->code;
+		return err->code;
 	if (!slot_sizes_add_encoded(sum, &reply.bytes))
 		return error_set(err, STATUS_CORRUPT,
 		    "the sizes of its slots are malformed");

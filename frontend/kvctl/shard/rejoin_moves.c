@@ -115,9 +115,7 @@ rejoin_moves_forget_lost(
 			own->report.table_sequence, &err) != STATUS_OK)
 			(void)kvctl_say(EXIT_DONE,
 			    "note: shard %u may cancel moves from shard %u "
-			    "until "
-			    "it runs 0.6.0 or later, and rejoin has run again "
-			    "(%s)",
+			    "until rejoin has run again (%s)",
 			    link->number, own->number, err.text);
 	}
 	buffer_deinit(&key);

@@ -414,9 +414,7 @@ write_id(
 		return STATUS_OK;
 	if (shard_write_step(link, &step, link->report.table_sequence, err) !=
 	    STATUS_OK)
-		return err->code == STATUS_INVALID
-		    ? error_wrap(err, "a clone needs release 0.6.0 or later")
-		    : err->code;
+		return err->code;
 	memcpy(
 	    nodes->expected.deployment_id, assembly->id, DEPLOYMENT_ID_BYTES);
 	failover_disconnect(nodes);

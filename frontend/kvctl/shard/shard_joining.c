@@ -34,11 +34,6 @@ shard_joining_check_members(const struct shard_link *link)
 			    "shard %u: node %s is down; start it, or remove it "
 			    "with kvctl cluster remove",
 			    link->number, node->name);
-		if (!node->knows_shards)
-			return kvctl_say(EXIT_REFUSED,
-			    "shard %u: node %s runs a release before 0.5.0, "
-			    "which does not support shards; upgrade it first",
-			    link->number, node->name);
 	}
 	return EXIT_DONE;
 }

@@ -12,7 +12,7 @@
 bool shard_joining_is_same_store(
     const struct shard_link *a, const struct shard_link *b);
 
-/* Fails if a member is down, or its release does not support shards. */
+/* Fails if a member is down. */
 enum exit_code shard_joining_check_members(const struct shard_link *link);
 
 /* Fails if the shard has no login, and one of the other `links` needs one. */

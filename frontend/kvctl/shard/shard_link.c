@@ -36,10 +36,6 @@ ask_once(struct node_client *node, unsigned flags, struct frame_reply *reply,
 	do
 		status = node_client_call(node, &request, reply, err);
 	while (node_client_waits(status, reply, end_ms));
-	if (reply->failure.status == FRAME_STATUS_UNKNOWN_OPCODE)
-		return error_set(err, STATUS_VERSION,
-		    "the node runs a release before 0.5.0, which does not "
-		    "support shards");
 	return status == STATUS_OK ? shard_report_decode(reply->bytes, out, err)
 				   : status;
 }
@@ -240,10 +236,6 @@ shard_link_open_addressed(
 	node_client_failover(link->node)->is_bound = true;
 	/* A store that is not sharded does not wait for its leader here. */
 	status = read_report(link, CONSISTENCY_LOCAL, 0, err);
-	if (status == STATUS_VERSION) {
-		link->state = SHARD_UP;
-		return STATUS_OK;
-	}
 	if (status != STATUS_OK ||
 	    (!link->report.is_enabled &&
 		(link->info.table == NULL || link->info.table->is_whole)))

@@ -45,8 +45,7 @@ struct shard_link {
 static inline bool
 shard_node_is_described(const struct shard_node *node)
 {
-	return !node->knows_shards ||
-	    node->addresses[SHARD_PORT_TCP][0] != '\0';
+	return node->addresses[SHARD_PORT_TCP][0] != '\0';
 }
 
 /* Opens the link of *kvctl->node. A node without a leader is SHARD_DOWN. */

@@ -259,7 +259,6 @@ check_only_shard(const struct rejoin *rejoin)
 		    "moved slots to one: run kvctl shard rejoin ADDRESS with "
 		    "the address of another shard, or, if there is none, add "
 		    "--yes");
-	/* Scripts for 0.5.0 rejoin a restored only shard without --yes. */
 	return kvctl_say(EXIT_DONE,
 	    "note: this store knows no other shard; if one was added after its "
 	    "backup, run kvctl shard rejoin ADDRESS with that shard's address");

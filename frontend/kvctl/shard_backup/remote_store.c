@@ -57,11 +57,7 @@ call_once(struct remote_store *store, const struct frame_request *request,
 	if (node_client_call(store->node, request, &reply, err) != STATUS_OK) {
 		if (reply.failure.text.size == 0 && moment_ms() >= late_ms)
 			store->silence = *err;
-		return reply.failure.status == FRAME_STATUS_UNKNOWN_OPCODE
-		    ? error_set(err, STATUS_VERSION,
-			  "the node runs a release before 0.6.0; upgrade it, "
-			  "or run kvctl backup create on its host")
-		    : err->code;
+		return err->code;
 	}
 	(void)u8_take(&reply.bytes, &verdict);
 	if (verdict == BACKUP_PENDING)

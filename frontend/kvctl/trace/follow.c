@@ -59,10 +59,6 @@ refuse(const struct redis_client *link, struct error *err)
 		    "this verb shows the keys of all users, so it requires a "
 		    "user with full permissions (+@all ~*), or --data-dir as "
 		    "the node's system user");
-	else if (redis_client_has_error(link, "ERR unknown subcommand"))
-		error_set(err, STATUS_VERSION,
-		    "the node's release does not support request tracing; "
-		    "upgrade the node");
 	return kvctl_refuse(err);
 }
 

@@ -4,6 +4,7 @@
 #include "common/base/mem.h"
 #include "common/command/batch.h"
 #include "common/command/reply.h"
+#include "common/shard/shard_report.h"
 #include "frontend/binary/frame_call.h"
 #include "frontend/binary/frame_pending.h"
 #include "frontend/core/worker/front.h"
@@ -280,6 +281,22 @@ run_watch(struct memory_door *door, const struct frame_request *request,
 		door->has_ended |= !door->watch->run(door->watch, request, out);
 }
 
+/* Describes a single node that is no shard. */
+static void
+run_shard(const struct frame_request *request, struct buffer *out)
+{
+	struct shard_node node = {.is_up = true, .is_leader = true};
+	const struct shard_report report = {.serves_keys = true,
+	    .is_leader = true,
+	    .info = {.nodes = &node, .node_count = 1}};
+	struct buffer bytes = {0};
+
+	shard_report_encode(&report, &bytes);
+	frame_reply_bytes(
+	    out, FRAME_OPCODE_SHARD, request->id, buffer_slice(&bytes));
+	buffer_deinit(&bytes);
+}
+
 static void
 run_frame(
     struct memory_door *door, const struct frame *frame, struct buffer *out)
@@ -307,9 +324,8 @@ run_frame(
 
 	failure.status = frame_request_decode(
 	    frame, &limits, &request, &failure.index, &err);
-	/* These need a real worker, so the door answers as 0.4.0 does. */
+	/* These need a real worker. */
 	if (frame->opcode == FRAME_OPCODE_EXPORT ||
-	    frame->opcode == FRAME_OPCODE_SHARD ||
 	    frame->opcode == FRAME_OPCODE_MOVE ||
 	    frame->opcode == FRAME_OPCODE_SIZES ||
 	    frame->opcode == FRAME_OPCODE_BACKUP ||
@@ -328,6 +344,11 @@ run_frame(
 		settle(door, out);
 	if (request.opcode == FRAME_OPCODE_WATCH) {
 		run_watch(door, &request, &made);
+		add_made(door, &made);
+		return;
+	}
+	if (request.opcode == FRAME_OPCODE_SHARD) {
+		run_shard(&request, &made);
 		add_made(door, &made);
 		return;
 	}

@@ -186,31 +186,9 @@ a_node_that_cannot_tell_is_named_so(void)
 	fixture_init(&fixture, NULL);
 	CU_ASSERT_EQUAL(next(&fixture, &event, &err), STATUS_VERSION);
 	CU_ASSERT_STRING_EQUAL(err.text,
-	    "the node's release does not support watching for changes");
+	    "watch: the node's release does not support this request; "
+	    "upgrade the node");
 	fixture_deinit(&fixture);
-}
-
-static void
-an_older_node_is_left_for_a_newer_one(void)
-{
-	struct memory_watch watch = {run_stuttering};
-	struct frame_event event;
-	struct fixture fixture;
-	struct fixture newer;
-	char endpoints[80];
-	struct error err;
-
-	fixture_init(&newer, &watch);
-	fixture_init(&fixture, NULL);
-	snprintf(endpoints, sizeof(endpoints), "%s,%s",
-	    memory_server_endpoint(fixture.server),
-	    memory_server_endpoint(newer.server));
-	failover_deinit(&fixture.nodes);
-	failover_init(&fixture.nodes, endpoints);
-	fixture.nodes.options.timeout_ms = PATIENCE_MS;
-	EXPECT(FRAME_EVENT_PUT, "u:k");
-	fixture_deinit(&fixture);
-	fixture_deinit(&newer);
 }
 
 static void
@@ -243,7 +221,6 @@ main(int argc, char **argv)
 	    SUITE_CASE(events_come_in_whatever_pieces),
 	    SUITE_CASE(a_refusal_is_told_whenever_it_comes),
 	    SUITE_CASE(a_node_that_cannot_tell_is_named_so),
-	    SUITE_CASE(an_older_node_is_left_for_a_newer_one),
 	    SUITE_CASE(nobody_there_is_not_nothing_new),
 	};
 

@@ -125,14 +125,6 @@ a_detail_does_not_depend_on_the_wording(void)
 		FRAME_DETAIL_NONE},
 	    {FRAME_STATUS_INVALID, FRAME_DETAIL_NONE, "over_quota: a key",
 		FRAME_DETAIL_NONE},
-	    /* As 0.5.0 replies: */
-	    {FRAME_STATUS_NO_SPACE, FRAME_DETAIL_NONE,
-		"database 0 has reached its size limit of 1 bytes, and no key "
-		"can be evicted",
-		FRAME_DETAIL_OVER_QUOTA},
-	    {FRAME_STATUS_FORBIDDEN, FRAME_DETAIL_NONE,
-		"this port requires TLS: connect with https://",
-		FRAME_DETAIL_TLS_REQUIRED},
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

@@ -151,8 +151,7 @@ events_that_are_cut_short_are_none(void)
 
 		CU_ASSERT_FALSE(frame_event_next(&cut, &got));
 	}
-	/* Earlier releases leave out the database, the last byte. */
-	for (size_t size = 0; size < buffer_size(&list) - 5; size++) {
+	for (size_t size = 0; size < buffer_size(&list) - 4; size++) {
 		struct slice whole = buffer_slice(&list);
 
 		list.data[list.start] = (uint8_t)size;

@@ -154,7 +154,8 @@ what_cannot_be_watched_is_said(void)
 	ASSERT_STATUS(kvstore_watch_next(watcher, &event, UINT64_MAX),
 	    KVSTORE_UNKNOWN_OPCODE);
 	CU_ASSERT_STRING_EQUAL(kvstore_error(store),
-	    "the node's release does not support watching for changes");
+	    "watch: the node's release does not support this request; "
+	    "upgrade the node");
 	kvstore_set_user(store, "ada", NULL);
 	ASSERT_STATUS(kvstore_watch_next(watcher, &event, 0), KVSTORE_INVALID);
 	kvstore_set_user(store, NULL, NULL);

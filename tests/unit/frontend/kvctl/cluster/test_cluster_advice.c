@@ -96,7 +96,7 @@ who_is_refused_for_its_certificate_is_not_called_lost(void)
 	json_object_set_new(json_array_get(members, 3), "certificate_end_s",
 	    json_integer(NOW_S - 1));
 	json_object_set_new(status, "troubles",
-	    json_pack("[{s:s,s:s}]", "peer", "e", "text",
+	    json_pack("[{s:s,s:s,s:s}]", "peer", "e", "kind", "tls", "text",
 		"has not answered: no TLS between these two: ..."));
 	json_incref(status);
 	expect(status,
@@ -293,9 +293,9 @@ what_a_node_says_of_its_peers_is_told_once(void)
 	json_t *status = make_status("leader", "a", "a+ b+ c+ d- e+");
 
 	json_object_set_new(status, "troubles",
-	    json_pack("[{s:s,s:s},{s:s,s:s}]", "peer", "d", "text",
-		"has not answered", "peer", "x", "text",
-		"belongs to another cluster"));
+	    json_pack("[{s:s,s:s,s:s},{s:s,s:s,s:s}]", "peer", "d", "kind",
+		"silent", "text", "has not answered", "peer", "x", "kind",
+		"other", "text", "belongs to another cluster"));
 	expect(status,
 	    AWAY("d") "a reports about x: it belongs to another cluster\n");
 }
@@ -323,7 +323,8 @@ a_node_that_waits_for_others_says_so(void)
 	json_t *status = make_status("forming", "", "");
 
 	json_object_set_new(status, "troubles",
-	    json_pack("[{s:s,s:s}]", "peer", "b", "text", "has not answered"));
+	    json_pack("[{s:s,s:s,s:s}]", "peer", "b", "kind", "silent", "text",
+		"has not answered"));
 	expect(status,
 	    "a is not in a cluster yet: it forms one when all its configured "
 	    "peers respond and agree; to join an existing cluster, run kvctl "

@@ -169,8 +169,8 @@ run_refused(struct fixture *fixture)
 {
 	CU_ASSERT_EQUAL(RUN("watch"), EXIT_REFUSED);
 	CU_ASSERT_STRING_EQUAL(fixture->err,
-	    "kvctl: the node's release does not support watching for "
-	    "changes\n");
+	    "kvctl: watch: the node's release does not support this "
+	    "request; upgrade the node\n");
 	CU_ASSERT_EQUAL(RUN("watch", "--count", "many"), EXIT_MISUSED);
 	CU_ASSERT_EQUAL(
 	    RUN("watch", "--exec", "true", "-o", "json"), EXIT_MISUSED);
