@@ -10,8 +10,7 @@ $(call library,supervisor,\
     plan/plan_addresses.c plan/roles.c \
     resources/data_directory.c resources/data_files.c resources/listen.c \
     resources/runtime_directory.c resources/socket_file.c \
-    workers/count_request.c \
-    workers/checkpoint_move.c workers/child.c workers/handover.c \
+    workers/child.c workers/count_request.c workers/handover.c \
     workers/live_settings.c workers/programs.c workers/restart_policy.c \
     workers/spawn.c workers/stop_notice.c,\
     common/base common/log common/codec common/os common/store common/handover \
@@ -20,5 +19,4 @@ $(call program,server,supervisor,main.c,supervisor common/revision\
     replicator/upgrade)
 $(call unit_tests,supervisor,\
     plan/test_plan resources/test_directories resources/test_listen \
-    resources/test_socket_file workers/test_checkpoint_move \
-    workers/test_restart_policy)
+    resources/test_socket_file workers/test_restart_policy)

@@ -26,7 +26,6 @@
 #include "supervisor/runtime_watch.h"
 #include "supervisor/status_file.h"
 #include "supervisor/timers.h"
-#include "supervisor/workers/checkpoint_move.h"
 #include "supervisor/workers/handover.h"
 
 /* A start is given up after this many deaths by signal in a row. */
@@ -345,9 +344,6 @@ turn(struct supervisor *supervisor, int timeout_ms)
 			restart_all(supervisor, child);
 		if (child->asks_node_status)
 			requests_answer_worker(supervisor, child);
-		if (child->asks_checkpoint_move)
-			checkpoint_move_for_child(
-			    data_directory_path(supervisor->data), child);
 	}
 	if (supervisor->state == SUPERVISOR_STARTING &&
 	    supervisor_is_whole(supervisor))

@@ -36,8 +36,6 @@
 #define STORE_INDEX "index"
 /* In the runtime directory: supervisor/FORMAT.md. */
 #define STORE_REFUSED_FILES_NAME "refused-files"
-/* A checkpoint that the supervisor is about to move elsewhere. */
-#define STORE_STAGED_CHECKPOINT "checkpoint.staged"
 /* A checkpoint that kvctl shard backup is reading. */
 #define STORE_REMOTE_CHECKPOINT "checkpoint.remote"
 

@@ -419,12 +419,6 @@ worker_ask_node(struct worker *worker)
 }
 
 void
-worker_move_checkpoint(struct worker *worker, const char *target)
-{
-	control_send(worker, CONTROL_MOVE_CHECKPOINT, slice_of_string(target));
-}
-
-void
 worker_delay_stop(struct worker *worker, bool delays)
 {
 	uint8_t byte = delays;
@@ -679,11 +673,6 @@ on_control(void *context, unsigned ready)
 	case CONTROL_STATUS:
 		if (worker->job->on_status != NULL)
 			status_reply(worker);
-		break;
-	case CONTROL_CHECKPOINT_MOVED:
-		if (worker->job->on_checkpoint_moved != NULL)
-			worker->job->on_checkpoint_moved(
-			    worker->context, message.payload);
 		break;
 	case CONTROL_NODE_STATUS:
 		if (worker->job->on_node != NULL)

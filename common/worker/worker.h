@@ -69,8 +69,6 @@ struct worker_job {
 	void (*on_close)(void *context);
 	/* The answer to worker_ask_node(); NULL: it never asks. */
 	void (*on_node)(void *context, struct slice json);
-	/* The answer to worker_move_checkpoint(); NULL: it never asks. */
-	void (*on_checkpoint_moved)(void *context, struct slice failure);
 	/* All clients wait for its large requests: see mem_prefault(). */
 	bool prefaults;
 };
@@ -110,9 +108,6 @@ void worker_restart_node(struct worker *worker);
  * gets the answer.
  */
 void worker_ask_node(struct worker *worker);
-
-/* Asks the supervisor to move the staged checkpoint to `target`. */
-void worker_move_checkpoint(struct worker *worker, const char *target);
 
 /*
  * Tells the supervisor whether a client needs the node to keep serving. Does

@@ -2,55 +2,17 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "common/ipc/checkpoint_message.h"
 #include "common/ipc/ipc_server.h"
 #include "common/log/log.h"
-#include "common/store/store_layout.h"
-#include "common/worker/settings.h"
-#include "common/worker/worker.h"
 #include "storaged/engine.h"
-
-static const char *
-data_directory(const struct checkpoint_request *checkpoint)
-{
-	return settings_string(worker_settings(checkpoint->worker), "data_dir");
-}
-
-void
-checkpoint_request_init(
-    struct checkpoint_request *checkpoint, struct worker *worker)
-{
-	*checkpoint = (struct checkpoint_request){.worker = worker};
-	path_join(checkpoint->staged, data_directory(checkpoint),
-	    STORE_STAGED_CHECKPOINT);
-	store_remove(checkpoint->staged);
-}
-
-/* For any other target the engine succeeds, or says what is wrong with it. */
-static bool
-needs_move(const struct checkpoint_request *checkpoint)
-{
-	const char *data = data_directory(checkpoint);
-	const char *target = checkpoint->target;
-	size_t size = strlen(data);
-	char parent[PATH_BYTES_MAX];
-	struct stat from;
-	struct stat to;
-
-	if (target[0] != '/' || target[strlen(target) - 1] == '/' ||
-	    (strncmp(target, data, size) == 0 && target[size] == '/'))
-		return false;
-	path_around(parent, target);
-	return lstat(target, &to) != 0 && stat(data, &from) == 0 &&
-	    stat(parent, &to) == 0 && from.st_dev == to.st_dev;
-}
 
 static enum status
 start_engine(struct checkpoint_request *checkpoint, struct engine *engine,
     struct slice path, struct error *err)
 {
-	if (checkpoint->state != CHECKPOINT_REQUEST_IDLE)
+	if (checkpoint->request != NULL)
 		return error_set(err, STATUS_BUSY,
 		    "checkpoint %.150s is in progress", checkpoint->target);
 	if (path.size == 0 || path.size >= sizeof(checkpoint->target) ||
@@ -58,11 +20,7 @@ start_engine(struct checkpoint_request *checkpoint, struct engine *engine,
 		return error_set(err, STATUS_INVALID, "invalid directory path");
 	memcpy(checkpoint->target, path.data, path.size);
 	checkpoint->target[path.size] = '\0';
-	checkpoint->is_staged = needs_move(checkpoint);
-	if (!checkpoint->is_staged)
-		return engine_checkpoint_begin(engine, checkpoint->target, err);
-	store_remove(checkpoint->staged);
-	return engine_checkpoint_begin(engine, checkpoint->staged, err);
+	return engine_checkpoint_begin(engine, checkpoint->target, err);
 }
 
 void
@@ -76,30 +34,34 @@ checkpoint_request_begin(struct checkpoint_request *checkpoint,
 		return;
 	}
 	checkpoint->request = request;
-	checkpoint->state = CHECKPOINT_REQUEST_MAKING;
 }
 
 static void
 reply_failure(struct checkpoint_request *checkpoint, const struct error *err)
 {
+	struct ipc_request *request = checkpoint->request;
+
 	log_event(LOG_WARN, "checkpoint_failed", "error=\"%s\"", err->text);
-	checkpoint->state = CHECKPOINT_REQUEST_IDLE;
-	ipc_request_reply(
-	    checkpoint->request, err->code, slice_of_string(err->text));
+	checkpoint->request = NULL;
+	ipc_request_reply(request, err->code, slice_of_string(err->text));
 }
 
 static void
-reply_made(struct checkpoint_request *checkpoint)
+reply_made(
+    struct checkpoint_request *checkpoint, const struct engine_checkpoint *made)
 {
-	const struct checkpoint_message *made = &checkpoint->made;
+	const struct checkpoint_message message = {made->sequence,
+	    made->store_clock_ms, made->table_count, made->table_bytes,
+	    made->applied_index, made->applied_term};
+	struct ipc_request *request = checkpoint->request;
 	struct buffer json = {0};
 
 	log_event(LOG_INFO, "checkpoint_made",
 	    "sequence=%" PRIu64 " tables=%" PRIu64 " bytes=%" PRIu64,
-	    made->sequence, made->table_count, made->table_bytes);
-	checkpoint_message_encode(made, &json);
-	checkpoint->state = CHECKPOINT_REQUEST_IDLE;
-	ipc_request_reply(checkpoint->request, STATUS_OK, buffer_slice(&json));
+	    message.sequence, message.table_count, message.table_bytes);
+	checkpoint_message_encode(&message, &json);
+	checkpoint->request = NULL;
+	ipc_request_reply(request, STATUS_OK, buffer_slice(&json));
 	buffer_deinit(&json);
 }
 
@@ -110,44 +72,19 @@ checkpoint_request_poll(
 	struct engine_checkpoint made;
 	struct error err;
 
-	if (checkpoint->state != CHECKPOINT_REQUEST_MAKING ||
+	if (checkpoint->request == NULL ||
 	    !engine_checkpoint_take(engine, &made, &err))
 		return;
-	checkpoint->made = (struct checkpoint_message){made.sequence,
-	    made.store_clock_ms, made.table_count, made.table_bytes,
-	    made.applied_index, made.applied_term};
-	if (err.code != STATUS_OK) {
+	if (err.code == STATUS_OK)
+		reply_made(checkpoint, &made);
+	else
 		reply_failure(checkpoint, &err);
-	} else if (checkpoint->is_staged) {
-		checkpoint->state = CHECKPOINT_REQUEST_MOVING;
-		worker_move_checkpoint(checkpoint->worker, checkpoint->target);
-	} else {
-		reply_made(checkpoint);
-	}
-}
-
-void
-checkpoint_request_on_moved(
-    struct checkpoint_request *checkpoint, struct slice failure)
-{
-	struct error err;
-
-	if (checkpoint->state != CHECKPOINT_REQUEST_MOVING)
-		return;
-	if (failure.size == 0) {
-		reply_made(checkpoint);
-		return;
-	}
-	store_remove(checkpoint->staged);
-	error_set(&err, STATUS_IO, "checkpoint: %.*s", (int)failure.size,
-	    (const char *)failure.data);
-	reply_failure(checkpoint, &err);
 }
 
 void
 checkpoint_request_abort(
     struct checkpoint_request *checkpoint, const struct error *reason)
 {
-	if (checkpoint->state == CHECKPOINT_REQUEST_MAKING)
+	if (checkpoint->request != NULL)
 		reply_failure(checkpoint, reason);
 }

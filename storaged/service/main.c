@@ -121,14 +121,6 @@ on_start(void *context, struct worker *worker, struct error *err)
 }
 
 static void
-on_checkpoint_moved(void *context, struct slice failure)
-{
-	struct service **service = context;
-
-	service_on_checkpoint_moved(*service, failure);
-}
-
-static void
 on_stop(void *context, struct worker *worker)
 {
 	struct service **service = context;
@@ -151,7 +143,6 @@ main(void)
 	    .on_start = on_start,
 	    .on_stop = on_stop,
 	    .on_close = on_close,
-	    .on_checkpoint_moved = on_checkpoint_moved,
 	    .prefaults = true,
 	};
 	struct service *service = NULL;

@@ -658,7 +658,6 @@ service_create(struct worker *worker, const struct engine_options *options,
 
 	*out = NULL;
 	service->worker = worker;
-	checkpoint_request_init(&service->checkpoint, worker);
 	service->backup = remote_backup_create(worker_loop(worker),
 	    settings_string(worker_settings(worker), "data_dir"));
 	service->replicated = options->replicated;
@@ -738,12 +737,6 @@ add_status(struct service *service, struct buffer *json)
 		json_member_text(
 		    json, "write_refusal", service->write_refusal.text);
 	buffer_append_byte(json, '}');
-}
-
-void
-service_on_checkpoint_moved(struct service *service, struct slice failure)
-{
-	checkpoint_request_on_moved(&service->checkpoint, failure);
 }
 
 void

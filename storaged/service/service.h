@@ -25,9 +25,6 @@ enum status service_create(struct worker *worker,
     const struct engine_options *options, const char *socket_path,
     struct service **out, struct error *err) MUST_CHECK;
 
-/* Handles the supervisor's reply to worker_move_checkpoint(). */
-void service_on_checkpoint_moved(struct service *service, struct slice failure);
-
 /*
  * Ends the worker. If the next start would have a long replay, it first
  * flushes, unless that fails or takes too long.

@@ -312,13 +312,6 @@ on_message(
 	case CONTROL_RESTART_NODE:
 		child->asks_node_restart = true;
 		return false;
-	case CONTROL_MOVE_CHECKPOINT:
-		child->asks_checkpoint_move = true;
-		snprintf(child->checkpoint_target,
-		    sizeof(child->checkpoint_target), "%.*s",
-		    (int)message->payload.size,
-		    (const char *)message->payload.data);
-		return false;
 	case CONTROL_ASK_NODE_STATUS:
 		child->asks_node_status = true;
 		return false;

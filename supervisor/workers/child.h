@@ -104,8 +104,6 @@ struct child {
 	bool asks_restart;
 	bool asks_node_restart; /* of all workers */
 	bool asks_node_status;
-	bool asks_checkpoint_move;
-	char checkpoint_target[PATH_BYTES_MAX];
 	struct restart_policy policy;
 	uint64_t due_ms; /* WAITING: of the start; STOPPING: of the kill */
 	uint64_t started_ms;
