@@ -182,7 +182,7 @@ main(int argc, char **argv)
 	config_init(&config);
 	exit_code = reexec_load(&reexec, &config, &arguments, &err);
 	if (exit_code == EXIT_SUCCESS &&
-	    release_change_check_source(&reexec, &config, &err) != STATUS_OK)
+	    release_change_check_source(&reexec, &err) != STATUS_OK)
 		exit_code = EX_CONFIG;
 	if (exit_code != EXIT_SUCCESS) {
 		fail(exit_code, &err);

@@ -22,7 +22,6 @@
 #include "supervisor/node/release_change.h"
 #include "supervisor/node/reload.h"
 #include "supervisor/output/notify.h"
-#include "supervisor/resources/data_directory.h"
 #include "supervisor/runtime_watch.h"
 #include "supervisor/status_file.h"
 #include "supervisor/timers.h"

@@ -1,7 +1,5 @@
 /*
- * reload_trial - shows workers that a reload can still fail. A single node
- * that comes from 0.4.0 keeps its store in a format which that release opens.
- * A member checks the others' releases (replicator/apply/cluster_floor.h).
+ * reload_trial - shows a member's workers that a reload can still fail.
  *
  * The server creates the empty file `trial` in the runtime directory before it
  * starts any worker, and removes it when it can no longer return to the old

@@ -159,7 +159,6 @@ settings_receive(struct worker *worker, struct error *err)
 	status = settings_parse(message.payload, &worker->settings, err);
 	if (status != STATUS_OK)
 		return status;
-	/* The server of 0.1.0 restarts a worker from whatever is installed. */
 	if (!settings_has(worker->settings, "server_version") ||
 	    strcmp(settings_string(worker->settings, "server_version"),
 		KVSTORE_VERSION) != 0)

@@ -262,10 +262,8 @@ reexec_find_duty(const struct reexec *reexec, enum worker_role role)
 	char key[NAME_BYTES_MAX];
 
 	snprintf(key, sizeof(key), "was_ready.%s", roles[role].name);
-	if (!reexec_is_on_trial(reexec))
+	if (!reexec_is_on_trial(reexec) || !reexec_has(reexec, key))
 		return CHILD_MAY_FAIL;
-	if (!reexec_has(reexec, key))
-		return CHILD_MUST_EXECUTE;
 	return settings_u64(reexec->left, key) != 0 ? CHILD_MUST_SERVE
 						    : CHILD_MAY_FAIL;
 }
@@ -354,14 +352,11 @@ answer(const struct reexec *reexec, struct reload_outcome *outcome)
 {
 	int client = find_left(reexec, "client");
 	struct buffer text = {0};
-	bool has_totals = reexec_has(reexec, "passed");
-	struct handover_totals totals = {0};
+	const struct handover_totals totals = {
+	    .passed = settings_u64(reexec->left, "passed"),
+	    .closed = settings_u64(reexec->left, "closed")};
 	char reason[400];
 
-	if (has_totals) {
-		totals.passed = settings_u64(reexec->left, "passed");
-		totals.closed = settings_u64(reexec->left, "closed");
-	}
 	if (reexec_has(reexec, "reason")) {
 		snprintf(reason, sizeof(reason),
 		    "the new server failed to start, and the previous one "
@@ -377,8 +372,7 @@ answer(const struct reexec *reexec, struct reload_outcome *outcome)
 		    " has replaced the previous server\"");
 		buffer_printf(
 		    &text, "%s", settings_string(reexec->left, "answer"));
-		if (has_totals)
-			reload_outcome_succeed(outcome, totals);
+		reload_outcome_succeed(outcome, totals);
 	}
 	buffer_append_byte(&text, '\n');
 	if (client >= 0)

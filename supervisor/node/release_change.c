@@ -12,10 +12,11 @@
 #include "supervisor/node/reexec.h"
 #include "supervisor/resources/runtime_directory.h"
 
-/* A server does not name its release, but it passes on all of its settings. */
-#define NEW_IN_0_4 "config.memory.limit"
-#define NEW_IN_0_5 "config.shards.enabled"
-#define NEW_IN_0_7 "config.search.pace_writes"
+/*
+ * A server does not name its release, but it passes on all of its settings.
+ * VERSION_PREVIOUS is the first that has this one.
+ */
+#define SETTING_OF_PREVIOUS "config.search.pace_writes"
 
 #define DATA_IS_TOO_NEW                                                  \
 	"the store or its log has writes that release " VERSION_PREVIOUS \
@@ -67,28 +68,16 @@ release_change_confirm_target(struct supervisor *supervisor)
 		supervisor->reexec->refusal = DATA_IS_TOO_NEW;
 }
 
-static bool
-source_lacks(const struct reexec *reexec, const char *key)
-{
-	return reexec_is_on_trial(reexec) && !reexec_has(reexec, key);
-}
-
 enum status
-release_change_check_source(
-    const struct reexec *reexec, const struct config *config, struct error *err)
+release_change_check_source(const struct reexec *reexec, struct error *err)
 {
-	if (source_lacks(reexec, NEW_IN_0_7) &&
-	    store_is_member(config_text(config, CONFIG_DATA_DIR)))
+	if (reexec_is_on_trial(reexec) &&
+	    !reexec_has(reexec, SETTING_OF_PREVIOUS))
 		return error_set(err, STATUS_VERSION,
-		    "release " KVSTORE_VERSION
-		    " shares a cluster only with " VERSION_PREVIOUS
-		    ": install " VERSION_PREVIOUS
-		    " on all nodes first, or stop them all before you start "
-		    "one");
-	if (source_lacks(reexec, NEW_IN_0_4))
-		return error_set(err, STATUS_VERSION,
-		    "a reload from a release before 0.4.0 cannot be undone, "
-		    "even if it fails; restart the node instead");
+		    "the running release is too old to reload "
+		    "into " KVSTORE_VERSION ": install " VERSION_PREVIOUS
+		    " first, or restart the node; in a cluster, stop all nodes "
+		    "before you start one");
 	return STATUS_OK;
 }
 
@@ -96,16 +85,12 @@ enum status
 release_change_begin_trial(
     const struct supervisor *supervisor, struct error *err)
 {
-	bool is_member =
-	    store_is_member(config_text(supervisor->config, CONFIG_DATA_DIR));
-	bool is_needed = is_member
-	    ? reexec_is_on_trial(supervisor->reexec)
-	    : source_lacks(supervisor->reexec, NEW_IN_0_5);
-
-	return is_needed ? store_mark_set(file_system_real(),
-			       runtime_directory_path(supervisor->runtime),
-			       RELOAD_TRIAL_NAME, err)
-			 : STATUS_OK;
+	if (!reexec_is_on_trial(supervisor->reexec) ||
+	    !store_is_member(config_text(supervisor->config, CONFIG_DATA_DIR)))
+		return STATUS_OK;
+	return store_mark_set(file_system_real(),
+	    runtime_directory_path(supervisor->runtime), RELOAD_TRIAL_NAME,
+	    err);
 }
 
 void

@@ -2,13 +2,8 @@
  * release_change - the reloads between releases that are refused, because they
  * could neither succeed nor return to the running release.
  *
- *   from a release before 0.4.0   It cannot open a store that this one has
- *                                 opened.
- *   from a release before the     This one refuses the members that still run
- *   previous one, in a cluster    it. A single node can reload from 0.4.0 on
- *                                 (common/worker/reload_trial.h).
- *   into a release before the     It may be unable to apply the log, and
- *   previous one                  notices that only after it is ready.
+ * A reload from or into a release before VERSION_PREVIOUS is refused: such a
+ * release may be unable to open the store or to apply the log.
  *
  * A reload into the previous release is refused once the store or the log has a
  * later feature (common/worker/later_features.h).
@@ -21,7 +16,6 @@
 
 #include "common/base/status.h"
 
-struct config;
 struct reexec;
 struct supervisor;
 
@@ -33,8 +27,8 @@ enum status release_change_check_target(
 void release_change_confirm_target(struct supervisor *supervisor);
 
 /* In the new program, also while it only checks the configuration. */
-enum status release_change_check_source(const struct reexec *reexec,
-    const struct config *config, struct error *err) MUST_CHECK;
+enum status release_change_check_source(
+    const struct reexec *reexec, struct error *err) MUST_CHECK;
 
 /* Call before the first worker starts, and when the node is ready. */
 enum status release_change_begin_trial(

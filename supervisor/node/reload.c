@@ -317,7 +317,7 @@ refuse(struct supervisor *supervisor, bool is_dry, struct buffer *answer,
 
 /*
  * A link that was switched to a wrong name must not pass for no change. New
- * settings and renewed files apply all the same, as they did in 0.6.0.
+ * settings and renewed files apply all the same.
  */
 static enum status
 check_start_path(const struct reload *reload, struct error *err)

@@ -107,20 +107,10 @@ child_handover_totals(const struct child *child)
 	    child->totals.passed - refused, child->totals.closed + refused};
 }
 
-/* A worker that runs at all ends with a code of sysexits.h, or a signal. */
-static bool
-cannot_execute(const struct child *child)
-{
-	return child->exit_code == EX_OSFILE ||
-	    (child->exit_code > 0 &&
-		(child->exit_code < EX__BASE || child->exit_code > EX__MAX));
-}
-
 bool
 child_is_skipped(const struct child *child, uint64_t now_ms)
 {
-	if (child->duty == CHILD_MUST_SERVE ||
-	    (child->duty == CHILD_MUST_EXECUTE && cannot_execute(child)))
+	if (child->duty == CHILD_MUST_SERVE)
 		return false;
 	return roles[child->plan->role].is_optional && !child_serves(child) &&
 	    (child->policy.failures > 0 ||

@@ -16,7 +16,6 @@
 #include "common/base/buffer.h"
 #include "common/base/status.h"
 #include "common/handover/handover_channel.h"
-#include "common/os/path.h"
 #include "common/worker/connection_counts.h"
 #include "common/worker/control_message.h"
 #include "supervisor/plan/plan.h"
@@ -57,8 +56,6 @@ enum child_exit {
 /* The demand of a reload or an upgrade on an optional worker (roles.h). */
 enum child_duty {
 	CHILD_MAY_FAIL,
-	/* Release 0.6.0 does not say whether it was ready before an upgrade. */
-	CHILD_MUST_EXECUTE,
 	CHILD_MUST_SERVE, /* as it did before */
 };
 

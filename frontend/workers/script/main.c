@@ -301,12 +301,8 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	    .value_bytes_max = settings_u64(settings, "value_bytes_max"),
 	    .payload_bytes_max = settings_u64(settings, "batch_bytes_max"),
 	};
-	/* A server of 0.6.0 does not pass this setting. */
-	scripts->subscriptions =
-	    subscription_reader_create(options.runtime_directory,
-		settings_has(settings, "tcp_workers")
-		    ? settings_u64(settings, "tcp_workers")
-		    : 1);
+	scripts->subscriptions = subscription_reader_create(
+	    options.runtime_directory, settings_u64(settings, "tcp_workers"));
 	scripts->round = script_round_create(
 	    &store, &scripts->server, scripts->subscriptions);
 	script_round_watch_reads(scripts->round, &scripts->reader);
