@@ -52,16 +52,9 @@ growth_settle(struct replicator *replicator, struct error *err)
 void
 growth_on_quorum(struct replicator *replicator)
 {
-	const struct replica *replica =
-	    bootstrap_replica(replicator->bootstrap);
 	struct error err;
 
-	/* A leader of 0.6.0 always sends QUORUM. The founder knows better. */
-	if (!replicator->is_growing ||
-	    (charter_has(&replica->charter, replica->id) &&
-		growth_lacks_voters(replicator)))
-		return;
-	if (end_growth(replicator, &err) != STATUS_OK)
+	if (replicator->is_growing && end_growth(replicator, &err) != STATUS_OK)
 		replicator_fail(replicator, &err);
 }
 

@@ -52,8 +52,6 @@ replicator_member(
 		out->incarnation = replicator->incarnation;
 		out->hello = replicator_own_hello(replicator);
 		out->features = hello_features(out->hello);
-		/* Its storaged may be older than this program. */
-		out->is_too_old = version_is_too_old(out->hello->software);
 		return true;
 	}
 	out->match_index = core_match_index(replicator->core, out->server->id);

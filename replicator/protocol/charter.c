@@ -117,7 +117,7 @@ cluster_id_renew(uint8_t id[CLUSTER_ID_BYTES], uint32_t salt)
 	u32_store(id + 12, salt);
 }
 
-/* Any other cluster has the history that members of release 0.4.0 compute. */
+/* Only in a recovered cluster does the second half of the id count. */
 uint64_t
 cluster_id_history(const uint8_t id[CLUSTER_ID_BYTES])
 {

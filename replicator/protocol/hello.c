@@ -81,39 +81,25 @@ mark_append(struct buffer *out, const struct log_mark *mark)
 	u64_append(out, mark->digest);
 }
 
-/* Appends the fields that a sender omits if they are all empty. */
 static void
-encode_optional_fields(const struct hello *hello, struct buffer *out)
+encode_later_features(const struct hello *hello, struct buffer *out)
 {
-	bool has_addresses =
-	    hello->sentinel_address[0] != '\0' || hello->load.is_known;
-	bool has_ports =
-	    hello->tcp_address[0] != '\0' || hello->http_address[0] != '\0';
-
-	if (hello->later_features == 0 && !has_addresses)
-		return;
 	u32_append(out, hello->later_features);
 	u32_append(out, FEATURE_COUNT - NUMBERED_FEATURE_COUNT);
 	for (size_t i = NUMBERED_FEATURE_COUNT; i < FEATURE_COUNT; i++)
 		server_set_encode(&hello->takers[i], out);
-	if (!has_addresses)
-		return;
-	sized_append(out, slice_of_string(hello->sentinel_address));
-	sized_append(out, slice_of_string(hello->master_address));
-	if (!hello->load.is_known)
-		return;
+}
+
+/* Appends the fields that are sent only with a known load. */
+static void
+encode_load_fields(const struct hello *hello, struct buffer *out)
+{
 	sized_append(out, slice_of_string(hello->status_address));
 	for (size_t i = 0; i < LOAD_FIGURE_COUNT; i++)
 		u64_append(out, hello->load.figures[i]);
-	if (hello->reports_replica || hello->limits.configured != 0 ||
-	    has_ports)
-		u64_append(out, hello->reports_replica);
-	if (hello->limits.configured == 0 && !has_ports)
-		return;
+	u64_append(out, hello->reports_replica);
 	u64_append(out, hello->limits.configured);
 	u64_append(out, hello->limits.effective);
-	if (!has_ports)
-		return;
 	sized_append(out, slice_of_string(hello->tcp_address));
 	sized_append(out, slice_of_string(hello->http_address));
 	u64_append(out, hello->has_shards_enabled);
@@ -155,19 +141,58 @@ hello_encode(const struct hello *hello, struct buffer *out)
 		server_set_encode(&hello->takers[i], out);
 	u64_append(out, hello->has_password);
 	u64_append(out, hello->drain_room);
-	encode_optional_fields(hello, out);
+	encode_later_features(hello, out);
+	sized_append(out, slice_of_string(hello->sentinel_address));
+	sized_append(out, slice_of_string(hello->master_address));
+	if (hello->load.is_known)
+		encode_load_fields(hello, out);
 }
 
-/* Those that are missing at the end are 0. */
 static bool
-fields_take(struct slice *body, uint64_t *const fields[], size_t count)
+decode_mark(struct slice *body, struct log_mark *out)
 {
-	for (size_t i = 0; i < count; i++) {
-		*fields[i] = 0;
-		if (body->size > 0 && !u64_take(body, fields[i]))
-			return false;
-	}
+	return u64_take(body, &out->index) && u64_take(body, &out->term) &&
+	    u64_take(body, &out->digest);
+}
+
+static bool
+decode_address(struct slice *body, char out[HELLO_ADDRESS_BYTES_MAX + 1])
+{
+	return node_text_take(body, out, HELLO_ADDRESS_BYTES_MAX);
+}
+
+static bool
+decode_flag(struct slice *body, bool *out)
+{
+	uint64_t value;
+
+	if (!u64_take(body, &value))
+		return false;
+	*out = value == 1;
 	return true;
+}
+
+/* Decodes the fields from `certificate_end_s` to `drain_room`. */
+static bool
+decode_state(struct slice *body, struct hello *out)
+{
+	bool is_valid = u64_take(body, &out->certificate_end_s) &&
+	    u64_take(body, &out->data) && u64_take(body, &out->written_ms) &&
+	    u64_take(body, &out->held_index) &&
+	    u64_take(body, &out->known_index) &&
+	    u64_take(body, &out->lost_index) &&
+	    server_set_take(body, &out->takers[0]) &&
+	    decode_mark(body, &out->last) && decode_mark(body, &out->end) &&
+	    u64_take(body, &out->differs) &&
+	    u64_take(body, &out->diverged_index) &&
+	    decode_address(body, out->cluster_address) &&
+	    u64_take(body, &out->batch_version) &&
+	    out->batch_version <= UINT32_MAX;
+
+	for (size_t i = 1; is_valid && i < NUMBERED_FEATURE_COUNT; i++)
+		is_valid = server_set_take(body, &out->takers[i]);
+	return is_valid && u64_take(body, &out->has_password) &&
+	    u64_take(body, &out->drain_room);
 }
 
 /* Skips the server sets of features that this release lacks. */
@@ -175,11 +200,9 @@ static bool
 decode_later_features(struct slice *body, struct hello *out)
 {
 	struct server_set unknown;
-	uint32_t count = 0;
+	uint32_t count;
 
-	out->later_features = 0;
-	if (body->size > 0 &&
-	    (!u32_take(body, &out->later_features) || !u32_take(body, &count)))
+	if (!u32_take(body, &out->later_features) || !u32_take(body, &count))
 		return false;
 	for (size_t i = NUMBERED_FEATURE_COUNT; count > 0; i++, count--)
 		if (!server_set_take(
@@ -188,78 +211,35 @@ decode_later_features(struct slice *body, struct hello *out)
 	return true;
 }
 
-/* An address that is missing at the end is empty. */
 static bool
-decode_address(struct slice *body, char out[HELLO_ADDRESS_BYTES_MAX + 1])
+decode_load(struct slice *body, struct hello *out)
 {
-	out[0] = '\0';
-	return body->size == 0 ||
-	    node_text_take(body, out, HELLO_ADDRESS_BYTES_MAX);
-}
-
-static bool
-decode_load(struct slice *body, struct client_load *out)
-{
-	*out = (struct client_load){.is_known = body->size > 0};
-	for (size_t i = 0; out->is_known && i < LOAD_FIGURE_COUNT; i++)
-		if (!u64_take(body, &out->figures[i]))
-			return false;
-	return true;
-}
-
-static bool
-decode_flag(struct slice *body, bool *out)
-{
-	uint64_t value = 0;
-
-	if (body->size > 0 && !u64_take(body, &value))
-		return false;
-	*out = value == 1;
-	return true;
+	out->load.is_known = decode_address(body, out->status_address);
+	for (size_t i = 0; out->load.is_known && i < LOAD_FIGURE_COUNT; i++)
+		out->load.is_known = u64_take(body, &out->load.figures[i]);
+	return out->load.is_known;
 }
 
 /*
- * What 0.1.0 does not send, and what is sent from some later release on; behind
- * that, what later ones will send.
+ * Release 0.7.0 may end the body before any of these groups of fields. A later
+ * release may append more.
  */
 static bool
-later_take(struct slice body, struct hello *out)
+decode_tail(struct slice body, struct hello *out)
 {
-	uint64_t *const first[] = {&out->certificate_end_s, &out->data,
-	    &out->written_ms, &out->held_index, &out->known_index,
-	    &out->lost_index};
-	uint64_t *const next[] = {&out->last.index, &out->last.term,
-	    &out->last.digest, &out->end.index, &out->end.term,
-	    &out->end.digest, &out->differs, &out->diverged_index};
-	uint64_t *const version[] = {&out->batch_version};
-	uint64_t *const last[] = {&out->has_password, &out->drain_room};
-	uint64_t *const limits[] = {
-	    &out->limits.configured, &out->limits.effective};
-	bool is_valid;
-
-	for (size_t i = 0; i < FEATURE_COUNT; i++)
-		out->takers[i].count = 0;
-	is_valid =
-	    fields_take(&body, first, sizeof(first) / sizeof(first[0])) &&
-	    (body.size == 0 || server_set_take(&body, &out->takers[0])) &&
-	    fields_take(&body, next, sizeof(next) / sizeof(next[0])) &&
-	    decode_address(&body, out->cluster_address) &&
-	    fields_take(&body, version, 1) && out->batch_version <= UINT32_MAX;
-	for (size_t i = 1;
-	     is_valid && body.size > 0 && i < NUMBERED_FEATURE_COUNT; i++)
-		is_valid = server_set_take(&body, &out->takers[i]);
-	return is_valid &&
-	    fields_take(&body, last, sizeof(last) / sizeof(last[0])) &&
-	    decode_later_features(&body, out) &&
-	    decode_address(&body, out->sentinel_address) &&
-	    decode_address(&body, out->master_address) &&
-	    decode_address(&body, out->status_address) &&
-	    decode_load(&body, &out->load) &&
-	    decode_flag(&body, &out->reports_replica) &&
-	    fields_take(&body, limits, 2) &&
-	    decode_address(&body, out->tcp_address) &&
-	    decode_address(&body, out->http_address) &&
-	    decode_flag(&body, &out->has_shards_enabled);
+	return (body.size == 0 || decode_later_features(&body, out)) &&
+	    (body.size == 0 ||
+		(decode_address(&body, out->sentinel_address) &&
+		    decode_address(&body, out->master_address))) &&
+	    (body.size == 0 || decode_load(&body, out)) &&
+	    (body.size == 0 || decode_flag(&body, &out->reports_replica)) &&
+	    (body.size == 0 ||
+		(u64_take(&body, &out->limits.configured) &&
+		    u64_take(&body, &out->limits.effective))) &&
+	    (body.size == 0 ||
+		(decode_address(&body, out->tcp_address) &&
+		    decode_address(&body, out->http_address) &&
+		    decode_flag(&body, &out->has_shards_enabled)));
 }
 
 enum status
@@ -269,6 +249,7 @@ hello_decode(struct slice body, struct hello *out, struct error *err)
 	uint32_t space;
 	uint32_t health;
 
+	*out = (struct hello){0};
 	if (u64_take(&body, &out->number) && u64_take(&body, &out->echo) &&
 	    u64_take(&body, &out->echo_incarnation) &&
 	    u32_take(&body, &settings->election_timeout_ms) &&
@@ -283,7 +264,9 @@ hello_decode(struct slice body, struct hello *out, struct error *err)
 	    node_name_take(&body, out->name) &&
 	    node_text_take(&body, out->address, HELLO_ADDRESS_BYTES_MAX) &&
 	    node_text_take(&body, out->software, HELLO_SOFTWARE_BYTES_MAX) &&
-	    name_set_take(&body, &out->names) && later_take(body, out)) {
+	    name_set_take(&body, &out->names) &&
+	    (version_is_too_old(out->software) ||
+		(decode_state(&body, out) && decode_tail(body, out)))) {
 		out->space = (enum space_state)space;
 		out->health = (enum store_health)health;
 		return STATUS_OK;

@@ -87,7 +87,6 @@ struct hello {
 	char address[HELLO_ADDRESS_BYTES_MAX + 1]; /* where it listens */
 	char software[HELLO_SOFTWARE_BYTES_MAX + 1]; /* its release */
 	struct name_set names; /* it is to form a cluster of; its own too */
-	/* Here 0.1.0 ends. */
 	uint64_t certificate_end_s; /* since 1970; 0: it has none */
 	/*
 	 * Of a node that is in no cluster, and has data of its own: a digest of
@@ -140,7 +139,7 @@ struct hello {
 	/* Its TCP and HTTP ports; "": none. Sent only with a known load. */
 	char tcp_address[HELLO_ADDRESS_BYTES_MAX + 1];
 	char http_address[HELLO_ADDRESS_BYTES_MAX + 1];
-	bool has_shards_enabled; /* sent only with those */
+	bool has_shards_enabled; /* sent only with a known load */
 };
 
 /*
@@ -171,7 +170,10 @@ void hello_set_features(struct hello *hello, uint32_t features);
 /* Returns the features that the sender supports; 0 before its first HELLO. */
 uint32_t hello_features(const struct hello *hello);
 
-/* STATUS_CORRUPT for bytes that are no such body. */
+/*
+ * STATUS_CORRUPT for bytes that are no such body. If the sender's release is
+ * too old, the fields after `names` are not read, and are zero.
+ */
 enum status hello_decode(
     struct slice body, struct hello *out, struct error *err) MUST_CHECK;
 

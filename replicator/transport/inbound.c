@@ -131,10 +131,7 @@ may_have_moved(const struct inbound *inbound)
 	return connection_kind(inbound->connection) != LINK_PLAINTEXT;
 }
 
-/*
- * A peer that cannot be dialed is reached over what it has dialed, if it takes
- * that: 0.1.0 does not answer.
- */
+/* A peer that cannot be dialed is reached over what it has dialed. */
 static void
 on_pong(struct inbound *inbound)
 {
@@ -205,10 +202,7 @@ classify_sender(const struct inbound *inbound)
 	return recognition_classify(&view, inbound->incarnation);
 }
 
-/*
- * A copy sends messages if it runs 0.6.0, or has counted as moved until its
- * original returned.
- */
+/* A copy sends messages if it counted as moved until its original returned. */
 static bool
 admit_sender(struct inbound *inbound, const struct envelope *envelope)
 {

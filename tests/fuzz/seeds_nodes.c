@@ -1,4 +1,7 @@
+#include <string.h>
+
 #include "common/base/check.h"
+#include "common/base/version.h"
 #include "replicator/audit/audit_entry.h"
 #include "replicator/bootstrap/replica_file.h"
 #include "replicator/protocol/digest_message.h"
@@ -90,6 +93,7 @@ seed_bodies(void)
 	body.end = body.start + hello_required_size(&hello);
 	seed_write("node_bodies", buffer_slice(&body));
 	buffer_clear(&body, SIZE_MAX);
+	strcpy(hello.software, KVSTORE_VERSION);
 	hello.certificate_end_s = 1924992000;
 	hello_encode(&hello, &body);
 	seed_write("node_bodies", buffer_slice(&body));

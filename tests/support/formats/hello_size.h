@@ -1,5 +1,5 @@
 /*
- * hello_size - where the optional fields of an encoded HELLO begin.
+ * hello_size - the part of a HELLO that is read from any release.
  */
 #ifndef TESTS_SUPPORT_FORMATS_HELLO_SIZE_H
 #define TESTS_SUPPORT_FORMATS_HELLO_SIZE_H

@@ -157,7 +157,7 @@ sizes_must_fit(void)
 	struct buffer bodies[3] = {{0}, {0}, {0}};
 
 	hello_encode(&hello, &bodies[0]);
-	/* What follows the names is optional. */
+	/* Of a release that is too old, the rest is not read. */
 	bodies[0].end = hello_required_size(&hello);
 	charter_encode(&charter, &bodies[1]);
 	refusal_encode(REFUSAL_WRONG_SERVER, &bodies[2]);

@@ -3,6 +3,7 @@
 #include "common/base/version.h"
 #include "common/codec/append.h"
 #include "replicator/protocol/hello.h"
+#include "tests/support/formats/hello_size.h"
 #include "tests/support/suite.h"
 
 static void
@@ -28,7 +29,7 @@ sample_hello(void)
 	    .wall_ms = 1,
 	    .name = "n1",
 	    .address = "h:10001",
-	    .software = "0.1",
+	    .software = "1.0",
 	    .certificate_end_s = 6,
 	    .data = 7,
 	    .written_ms = 5,
@@ -49,13 +50,14 @@ sample_hello(void)
 	return hello;
 }
 
+/* Up to `drain_room`, where the shortest HELLO of 0.7.0 ends. */
 static const char golden_hello[] =
     "\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0\3\0\0\0\0\0\0\0"
     "\xf4\1\0\0\x32\0\0\0\2\0\0\0\xfa\0\0\0"
     "\1\0\0\0\2\0\0\0\10\0\0\0\0\0\0\0"
     "\11\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0"
     "\2\0\0\0n1\7\0\0\0h:10001\3\0\0\0"
-    "0.1"
+    "1.0"
     "\2\0\0\0\2\0\0\0n1\2\0\0\0n2"
     "\6\0\0\0\0\0\0\0"
     "\7\0\0\0\0\0\0\0\5\0\0\0\0\0\0\0"
@@ -79,7 +81,7 @@ hello_is_as_agreed(void)
 	struct error err;
 
 	hello_encode(&hello, &body);
-	CU_ASSERT_TRUE(slice_equal(buffer_slice(&body),
+	CU_ASSERT_TRUE(slice_starts_with(buffer_slice(&body),
 	    slice_of(golden_hello, sizeof(golden_hello) - 1)));
 	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
 	CU_ASSERT_EQUAL(out.number, 1);
@@ -96,7 +98,7 @@ hello_is_as_agreed(void)
 	CU_ASSERT_EQUAL(out.wall_ms, 1);
 	CU_ASSERT_STRING_EQUAL(out.name, "n1");
 	CU_ASSERT_STRING_EQUAL(out.address, "h:10001");
-	CU_ASSERT_STRING_EQUAL(out.software, "0.1");
+	CU_ASSERT_STRING_EQUAL(out.software, "1.0");
 	CU_ASSERT_TRUE(name_set_equal(&out.names, &hello.names));
 	CU_ASSERT_EQUAL(out.certificate_end_s, 6);
 	CU_ASSERT_EQUAL(out.data, 7);
@@ -123,25 +125,36 @@ hello_is_as_agreed(void)
 	buffer_deinit(&body);
 }
 
-/* As 0.2.0 was first released, without what follows. */
 static void
-the_first_hello_is_taken(void)
+a_truncated_hello_is_refused(void)
 {
 	struct hello out;
 	struct error err;
 
-	ASSERT_OK(
-	    hello_decode(
-		slice_of(golden_hello, sizeof(golden_hello) - 155), &out, &err),
-	    &err);
-	CU_ASSERT_EQUAL(out.lost_index, 2);
-	CU_ASSERT_EQUAL(out.takers[0].count, 0);
-	CU_ASSERT_EQUAL(out.takers[1].count, 0);
-	CU_ASSERT_EQUAL(out.takers[2].count, 0);
-	CU_ASSERT_EQUAL(out.takers[3].count, 0);
+	for (size_t size = 0; size < sizeof(golden_hello) - 1; size++)
+		CU_ASSERT_EQUAL(
+		    hello_decode(slice_of(golden_hello, size), &out, &err),
+		    STATUS_CORRUPT);
+}
+
+/* Its sender must be named in the refusal, whatever follows the names. */
+static void
+a_release_that_is_too_old_is_read_up_to_the_names(void)
+{
+	struct hello hello = sample_hello();
+	struct buffer body = {0};
+	struct hello out;
+	struct error err;
+
+	strcpy(hello.software, "0.6.0");
+	hello_encode(&hello, &body);
+	body.end = body.start + hello_required_size(&hello) + 1;
+	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
+	CU_ASSERT_STRING_EQUAL(out.name, "n1");
+	CU_ASSERT_STRING_EQUAL(out.software, "0.6.0");
 	CU_ASSERT_EQUAL(hello_features(&out), 0);
-	CU_ASSERT_STRING_EQUAL(out.cluster_address, "");
 	CU_ASSERT_EQUAL(hello_drain_bytes(&out), UINT64_MAX);
+	buffer_deinit(&body);
 }
 
 static void
@@ -166,92 +179,115 @@ each_release_has_its_features(void)
 	CU_ASSERT_FALSE(version_is_too_old(""));
 }
 
+/* The fields that are sent only with a known load. */
+static const char golden_load[] = "\6\0\0\0h:2112"
+				  "\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0"
+				  "\3\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0"
+				  "\5\0\0\0\0\0\0\0"
+				  "\1\0\0\0\0\0\0\0"
+				  "\7\0\0\0\0\0\0\0\11\0\0\0\0\0\0\0"
+				  "\3\0\0\0h:1\3\0\0\0h:2\1\0\0\0\0\0\0\0";
+
 static void
-load_follows_the_client_addresses(void)
+encode_with_load(struct buffer *body)
 {
-	static const char tail[] = "\0\0\0\0\0\0\0\0\6\0\0\0h:2112"
-				   "\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\0"
-				   "\3\0\0\0\0\0\0\0\4\0\0\0\0\0\0\0"
-				   "\5\0\0\0\0\0\0\0";
 	struct hello hello = sample_hello();
+
+	hello_set_client_addresses(&hello, "h:7000", NULL, NULL, "h:2112");
+	hello.load = (struct client_load){true, {1, 2, 3, 4, 5}};
+	hello.reports_replica = true;
+	hello.limits = (struct limit_digests){7, 9};
+	hello_set_shard_addresses(&hello, "h:1", "h:2");
+	hello.has_shards_enabled = true;
+	hello_encode(&hello, body);
+}
+
+static void
+a_known_load_adds_the_last_fields(void)
+{
+	const size_t size = sizeof(golden_load) - 1;
 	struct buffer body = {0};
 	struct hello out;
 	struct error err;
 
-	hello_set_client_addresses(&hello, "h:7000", NULL, NULL, "h:2112");
-	hello.load = (struct client_load){true, {1, 2, 3, 4, 5}};
-	hello_encode(&hello, &body);
-	CU_ASSERT_TRUE(slice_starts_with(buffer_slice(&body),
-	    slice_of(golden_hello, sizeof(golden_hello) - 1)));
-	CU_ASSERT_EQUAL(memcmp(body.data + body.end - (sizeof(tail) - 1), tail,
-			    sizeof(tail) - 1),
-	    0);
+	encode_with_load(&body);
+	CU_ASSERT_EQUAL(
+	    memcmp(body.data + body.end - size, golden_load, size), 0);
+	/* A later release may append fields. */
+	buffer_append_slice(&body, slice_of_string("and more"));
 	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
 	CU_ASSERT_STRING_EQUAL(out.status_address, "h:2112");
 	CU_ASSERT_TRUE(out.load.is_known);
 	CU_ASSERT_EQUAL(out.load.figures[LOAD_CONNECTIONS], 5);
-	body.end--;
+	CU_ASSERT_TRUE(out.reports_replica);
+	CU_ASSERT_EQUAL(out.limits.configured, 7);
+	CU_ASSERT_EQUAL(out.limits.effective, 9);
+	CU_ASSERT_STRING_EQUAL(out.tcp_address, "h:1");
+	CU_ASSERT_STRING_EQUAL(out.http_address, "h:2");
+	CU_ASSERT_TRUE(out.has_shards_enabled);
+	buffer_deinit(&body);
+}
+
+/* Drops a group of fields from the end. Half a group is refused. */
+static struct hello
+decode_without(struct buffer *body, size_t bytes)
+{
+	struct hello out;
+	struct error err;
+
+	body->end--;
 	CU_ASSERT_EQUAL(
-	    hello_decode(buffer_slice(&body), &out, &err), STATUS_CORRUPT);
-	ASSERT_OK(hello_decode(slice_of(golden_hello, sizeof(golden_hello) - 1),
-		      &out, &err),
-	    &err);
+	    hello_decode(buffer_slice(body), &out, &err), STATUS_CORRUPT);
+	body->end -= bytes - 1;
+	ASSERT_OK(hello_decode(buffer_slice(body), &out, &err), &err);
+	return out;
+}
+
+static void
+the_previous_release_omits_empty_fields_at_the_end(void)
+{
+	struct buffer body = {0};
+	struct hello out;
+
+	encode_with_load(&body);
+	out = decode_without(&body, 22);
+	CU_ASSERT_STRING_EQUAL(out.tcp_address, "");
+	CU_ASSERT_FALSE(out.has_shards_enabled);
+	CU_ASSERT_EQUAL(out.limits.effective, 9);
+	out = decode_without(&body, 16);
+	CU_ASSERT_EQUAL(out.limits.configured, 0);
+	CU_ASSERT_TRUE(out.reports_replica);
+	out = decode_without(&body, 8);
+	CU_ASSERT_FALSE(out.reports_replica);
+	CU_ASSERT_TRUE(out.load.is_known);
+	out = decode_without(&body, 50);
 	CU_ASSERT_STRING_EQUAL(out.status_address, "");
 	CU_ASSERT_FALSE(out.load.is_known);
+	(void)decode_without(&body, 8);
+	out = decode_without(
+	    &body, buffer_size(&body) - (sizeof(golden_hello) - 1));
+	CU_ASSERT_EQUAL(hello_drain_bytes(&out), 4);
 	buffer_deinit(&body);
 }
 
 static void
-the_replica_role_follows_the_load(void)
+limits_differ_only_by_the_configuration(void)
 {
-	static const char tail[] = "\5\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0";
-	struct hello hello = sample_hello();
-	struct buffer body = {0};
-	struct hello out;
-	struct error err;
+	const struct hello other = {.limits = {7, 9}};
+	struct hello hello = other;
 
-	hello.load = (struct client_load){true, {1, 2, 3, 4, 5}};
-	hello.reports_replica = true;
-	hello_encode(&hello, &body);
-	CU_ASSERT_EQUAL(memcmp(body.data + body.end - 16, tail, 16), 0);
-	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
-	CU_ASSERT_TRUE(out.reports_replica);
-	body.end -= 8;
-	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
-	CU_ASSERT_FALSE(out.reports_replica);
-	buffer_deinit(&body);
-}
-
-static void
-limit_digests_follow_the_replica_role(void)
-{
-	static const char tail[] =
-	    "\0\0\0\0\0\0\0\0\7\0\0\0\0\0\0\0\11\0\0\0\0\0\0\0";
-	struct hello hello = sample_hello();
-	struct buffer body = {0};
-	struct hello out;
-	struct error err;
-
-	hello.load = (struct client_load){true, {1, 2, 3, 4, 5}};
-	hello.limits = (struct limit_digests){7, 9};
-	hello_encode(&hello, &body);
-	CU_ASSERT_EQUAL(memcmp(body.data + body.end - 24, tail, 24), 0);
-	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
-	CU_ASSERT_FALSE(out.reports_replica);
-	CU_ASSERT_FALSE(hello_limits_differ(&hello, &out));
+	CU_ASSERT_FALSE(hello_limits_differ(&hello, &other));
 	/* One of the nodes has not applied a stored limit yet. */
 	hello.limits = (struct limit_digests){7, 11};
-	CU_ASSERT_FALSE(hello_limits_differ(&hello, &out));
+	CU_ASSERT_FALSE(hello_limits_differ(&hello, &other));
 	/* A stored limit overrides the difference. */
 	hello.limits = (struct limit_digests){5, 9};
-	CU_ASSERT_FALSE(hello_limits_differ(&hello, &out));
+	CU_ASSERT_FALSE(hello_limits_differ(&hello, &other));
 	hello.limits = (struct limit_digests){5, 11};
-	CU_ASSERT_TRUE(hello_limits_differ(&hello, &out));
-	/* The HELLO of an earlier release */
-	body.end -= 24;
-	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
-	CU_ASSERT_FALSE(hello_limits_differ(&hello, &out));
-	buffer_deinit(&body);
+	CU_ASSERT_TRUE(hello_limits_differ(&hello, &other));
+	/* The limits are not known yet. */
+	hello.limits = (struct limit_digests){0};
+	CU_ASSERT_FALSE(hello_limits_differ(&hello, &other));
 }
 
 static void
@@ -295,7 +331,6 @@ later_features_are_announced_one_by_one(void)
 	hello_encode(&hello, &body);
 	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
 	CU_ASSERT_EQUAL(hello_features(&out), features);
-	/* 0.3.0 reads only this field. */
 	CU_ASSERT_EQUAL(out.batch_version, 5);
 
 	/* A later release sends a set of servers for each of its features. */
@@ -312,74 +347,19 @@ later_features_are_announced_one_by_one(void)
 	buffer_deinit(&body);
 }
 
-/* To a peer of unknown release, 0.5.0 sends a HELLO that ends after `names`. */
-static void
-a_hello_may_grow(void)
-{
-	struct hello hello = sample_hello();
-	struct buffer body = {0};
-	struct hello out;
-	struct error err;
-
-	ASSERT_OK(hello_decode(slice_of(golden_hello, 112), &out, &err), &err);
-	CU_ASSERT_EQUAL(out.names.count, 2);
-	CU_ASSERT_EQUAL(out.certificate_end_s, 0);
-	CU_ASSERT_EQUAL(out.data, 0);
-	CU_ASSERT_EQUAL(hello_features(&out), 0);
-	hello_encode(&hello, &body);
-	/* Empty optional fields, then the fields of a future release. */
-	u64_append(&body, 0);
-	u64_append(&body, 0);
-	u32_append(&body, 0);
-	for (size_t i = 0; i < LOAD_FIGURE_COUNT; i++)
-		u64_append(&body, 0);
-	buffer_append_slice(&body, slice_of_string("and more"));
-	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
-	CU_ASSERT_EQUAL(out.certificate_end_s, 6);
-	buffer_deinit(&body);
-}
-
-static void
-hello_ends_with_the_ports_for_shards(void)
-{
-	static const char tail[] = "\3\0\0\0h:1\3\0\0\0h:2\1\0\0\0\0\0\0\0";
-	struct hello hello = sample_hello();
-	struct buffer body = {0};
-	struct hello out;
-	struct error err;
-
-	hello_set_shard_addresses(&hello, "h:1", "h:2");
-	hello.has_shards_enabled = true;
-	hello.load.is_known = true;
-	hello_encode(&hello, &body);
-	CU_ASSERT_EQUAL(memcmp(body.data + body.end - (sizeof(tail) - 1), tail,
-			    sizeof(tail) - 1),
-	    0);
-	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
-	CU_ASSERT_STRING_EQUAL(out.tcp_address, "h:1");
-	CU_ASSERT_STRING_EQUAL(out.http_address, "h:2");
-	CU_ASSERT_TRUE(out.has_shards_enabled);
-	body.end -= sizeof(tail) - 1;
-	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
-	CU_ASSERT_STRING_EQUAL(out.tcp_address, "");
-	CU_ASSERT_FALSE(out.has_shards_enabled);
-	buffer_deinit(&body);
-}
-
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
-	    SUITE_CASE(hello_ends_with_the_ports_for_shards),
 	    SUITE_CASE(hello_is_as_agreed),
-	    SUITE_CASE(the_first_hello_is_taken),
+	    SUITE_CASE(a_truncated_hello_is_refused),
+	    SUITE_CASE(a_release_that_is_too_old_is_read_up_to_the_names),
 	    SUITE_CASE(each_release_has_its_features),
 	    SUITE_CASE(later_features_are_announced_one_by_one),
 	    SUITE_CASE(sentinel_addresses_follow_the_later_features),
-	    SUITE_CASE(load_follows_the_client_addresses),
-	    SUITE_CASE(the_replica_role_follows_the_load),
-	    SUITE_CASE(limit_digests_follow_the_replica_role),
-	    SUITE_CASE(a_hello_may_grow),
+	    SUITE_CASE(a_known_load_adds_the_last_fields),
+	    SUITE_CASE(the_previous_release_omits_empty_fields_at_the_end),
+	    SUITE_CASE(limits_differ_only_by_the_configuration),
 	};
 
 	return suite_run("hello", cases, SUITE_COUNT(cases), argc, argv);

@@ -1,7 +1,6 @@
 /*
- * What 0.1.0 says to other nodes, and takes from them: tests/golden/nodes-0.1.0
- * has an envelope of each kind, as that release wrote it. These bytes have not
- * changed since, except that a HELLO has more fields at its end.
+ * The golden file has an envelope of each kind. Its HELLO ends after the names;
+ * test_hello has the other fields.
  */
 #include <string.h>
 
@@ -138,7 +137,7 @@ read_golden(struct buffer *out)
 }
 
 static void
-to_a_released_node_its_own_bytes_are_said(void)
+each_kind_has_its_golden_bytes(void)
 {
 	struct buffer golden = {0};
 	struct buffer said = {0};
@@ -150,52 +149,13 @@ to_a_released_node_its_own_bytes_are_said(void)
 	buffer_deinit(&golden);
 }
 
-/* The body of the first envelope of a kind. */
-static struct slice
-find(struct slice golden, enum envelope_kind kind)
-{
-	struct envelope envelope;
-	struct slice head;
-	struct slice body;
-	struct error err;
-
-	while (bytes_take(&golden, ENVELOPE_HEAD_BYTES, &head)) {
-		ASSERT_OK(envelope_decode(head.data, &envelope, &err), &err);
-		CU_ASSERT_TRUE_FATAL(
-		    bytes_take(&golden, envelope.body_size, &body));
-		ASSERT_OK(envelope_check(&envelope, body, &err), &err);
-		if (envelope.kind == kind)
-			return body;
-	}
-	CU_FAIL("no such envelope");
-	return SLICE_EMPTY;
-}
-
-static void
-a_released_node_is_understood(void)
-{
-	struct buffer golden = {0};
-	struct slice hello;
-	struct hello out;
-	struct error err;
-
-	read_golden(&golden);
-	hello = find(buffer_slice(&golden), ENVELOPE_HELLO);
-	ASSERT_OK(hello_decode(hello, &out, &err), &err);
-	CU_ASSERT_STRING_EQUAL(out.software, "0.1.0");
-	CU_ASSERT_EQUAL(out.wall_ms, 1700000000000);
-	CU_ASSERT_EQUAL(out.names.count, 3);
-	CU_ASSERT_EQUAL(out.certificate_end_s, 0);
-	buffer_deinit(&golden);
-}
-
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
-	    SUITE_CASE(to_a_released_node_its_own_bytes_are_said),
-	    SUITE_CASE(a_released_node_is_understood),
+	    SUITE_CASE(each_kind_has_its_golden_bytes),
 	};
 
-	return suite_run("released", cases, SUITE_COUNT(cases), argc, argv);
+	return suite_run(
+	    "golden_envelopes", cases, SUITE_COUNT(cases), argc, argv);
 }
