@@ -179,18 +179,11 @@ resp_code(struct session *session, struct state_coder *coder)
 	tracker_code(resp, coder);
 	monitor_code(resp, coder);
 	waiters_code(resp, coder);
-	if (coder->is_decoding)
-		resp_listen(resp);
-}
-
-void
-resp_code_optional(struct session *session, struct state_coder *coder)
-{
-	struct resp *resp = session->protocol_state;
-
 	state_buffer(coder, &resp->client.library_name, CLIENT_NAME_BYTES_MAX);
 	state_buffer(
 	    coder, &resp->client.library_version, CLIENT_NAME_BYTES_MAX);
+	if (coder->is_decoding)
+		resp_listen(resp);
 }
 
 void

@@ -13,7 +13,6 @@ struct state_coder;
 /* For struct session_protocol. */
 struct session_progress resp_progress(const struct session *session);
 void resp_code(struct session *session, struct state_coder *coder);
-void resp_code_optional(struct session *session, struct state_coder *coder);
 
 /* For struct front_role. The context is a struct tcp_shared. */
 void resp_code_worker(void *context, struct state_coder *coder);

@@ -773,7 +773,6 @@ static const struct queued_read_protocol queued_reads = {
 		.is_in_transaction = resp_stop_is_in_transaction,           \
 		.is_watching = resp_stop_is_watching,                       \
 		.progress = resp_progress, .code = resp_code,               \
-		.code_optional = resp_code_optional,                        \
 		.queued_reads = &queued_reads,                              \
 	}
 

@@ -200,10 +200,6 @@ struct session_protocol {
 	/* Encodes the protocol's state, or decodes it into a new session. */
 	void (*code)(struct session *session, struct state_coder *coder);
 
-	/* Codes the state that release 0.6.0 lacks; or NULL. */
-	void (*code_optional)(
-	    struct session *session, struct state_coder *coder);
-
 	/* The client has read all events: see session_push(). */
 	void (*on_room)(struct session *session);
 

@@ -54,14 +54,6 @@ code_session(struct session *session, struct state_coder *coder)
 		session->protocol->code(session, coder);
 }
 
-static void
-code_optional(struct session *session, struct state_coder *coder)
-{
-	if (session->protocol != NULL &&
-	    session->protocol->code_optional != NULL)
-		session->protocol->code_optional(session, coder);
-}
-
 void
 session_encode(struct session *session, struct state_coder *coder)
 {
@@ -77,7 +69,6 @@ session_encode(struct session *session, struct state_coder *coder)
 	code_head(&head, coder);
 	stream_encode(session->stream, coder);
 	code_session(session, coder);
-	code_optional(session, coder);
 	if (spooled != NULL || stream_has_read_ahead(session->stream))
 		spool_input_encode(spooled, coder);
 	if (stream_has_read_ahead(session->stream))
@@ -183,8 +174,6 @@ session_decode(
 	session->counted_bytes =
 	    stream_received_bytes(stream) - stream_input(stream).size;
 	code_session(session, coder);
-	if (coder->input.size > 0)
-		code_optional(session, coder);
 	if (coder->input.size > 0)
 		decode_spooled_request(session, coder);
 	if (coder->input.size > 0)
