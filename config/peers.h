@@ -39,7 +39,7 @@ enum status peers_parse(const char *text, const char *self, struct peers *out,
 enum status peers_parse_file(struct slice content, const char *self,
     struct peers *out, struct error *err) MUST_CHECK;
 
-/* Appends the list without blanks, as replicators of 0.1.0 read it. */
+/* Appends the list without blanks. */
 void peers_print(const struct peers *peers, struct buffer *out);
 
 /* Their names and `self`. */

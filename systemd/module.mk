@@ -60,9 +60,6 @@ install-built: install-library $$(MANUAL_PROGRAMS)
 	@for document in $(DOCUMENTS); do \
 	    install -D -m 644 $$document $(INSTALL_DOC)/$$document; \
 	done
-	@# Releases up to 0.5.0 installed the specification at this path.
-	@install -d $(INSTALL_DOC)/frontend/tcp
-	@ln -sfn ../binary/PROTOCOL.md $(INSTALL_DOC)/frontend/tcp/PROTOCOL.md
 	@install -m 644 frontend/workers/exporter/alerts.yaml \
 	    $(INSTALL_DOC)/frontend-exporter-alerts.yaml
 	@install -m 644 frontend/workers/exporter/dashboard.json \

@@ -145,7 +145,7 @@ slots_features(const struct command *command)
 
 	if (command_imports(command))
 		(void)u32_take(&value, &imported);
-	/* Release 0.5.0 has shards, but cannot apply this step. */
+	/* This step is newer than the feature SHARDS. */
 	if (command->delta == SLOTS_CLONE)
 		imported = FEATURE_APPLY_V3;
 	return imported | FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_SHARDS;

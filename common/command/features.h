@@ -6,7 +6,7 @@
  * the store has used, and a release that lacks one refuses the store. A cluster
  * admits the first use of a feature only if every member supports it.
  *
- * A set is a bit mask. Releases up to 0.3.0 know only a version number, so the
+ * A set is a bit mask. Data of releases up to 0.3.0 has only a version number:
  * versions 1 to 5 stand for the sets of the first 0 to 4 features. Any other
  * set is written out, with version 6. Bytes: FORMAT.md, "Features".
  */

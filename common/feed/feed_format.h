@@ -74,7 +74,7 @@ struct feed_record {
 	uint8_t is_last; /* of its group */
 	uint8_t variant;
 	uint8_t elements_flags;
-	uint8_t label; /* 0 before release 0.4.0 */
+	uint8_t label;
 	uint8_t unused[2];
 };
 

@@ -137,7 +137,7 @@ struct apply_state {
 	uint64_t sequence;
 	uint64_t store_clock_ms; /* the last stamp */
 	bool is_live; /* readers see all that is applied */
-	bool is_new; /* 0.6.0 or later created it, and it is unwritten */
+	bool is_new; /* as engine_is_new() says */
 	uint32_t features; /* that the store has used */
 	uint64_t disk_floor_bytes; /* others are to leave so much free */
 	uint8_t store_id[APPLY_STORE_ID_BYTES];

@@ -242,8 +242,7 @@ on_message(void *context, uint32_t number, struct buffer *body)
 		u64_store(greeting, client->server->incarnation);
 		memcpy(greeting + 8, KVSTORE_VERSION, sizeof(greeting) - 8);
 		reply_send(client, number, IPC_HELLO, STATUS_OK,
-		    slice_of(greeting,
-			message.payload.size == 0 ? 8 : sizeof(greeting)));
+		    slice_of(greeting, sizeof(greeting)));
 	} else {
 		hand_over(client, number, body, &message);
 	}

@@ -67,12 +67,12 @@ void lease_page_update(
 
 /*
  * By what the log of this node's cluster is told from others: the beginning of
- * the cluster's id; 0: it is in none, or its replicator is of an older release.
+ * the cluster's id; 0: it is in none.
  */
 uint64_t lease_page_history(const struct lease_page *lease_page);
 void lease_page_set_history(struct lease_page *lease_page, uint64_t history);
 
-/* Why the replicator refuses writes that add. An older release leaves 0. */
+/* Why the replicator refuses writes that add. */
 enum lease_refusal {
 	LEASE_REFUSAL_NONE,
 	LEASE_REFUSAL_NO_SPACE, /* disks are short or full */
@@ -91,12 +91,12 @@ void lease_page_set_drain_bytes(struct lease_page *lease_page, uint64_t bytes);
 
 /*
  * Whether this node has had no leader for longer than an election takes, and so
- * is cut off from the majority. An older release leaves false.
+ * is cut off from the majority.
  */
 bool lease_page_is_isolated(const struct lease_page *lease_page);
 void lease_page_set_isolated(struct lease_page *lease_page, bool is_isolated);
 
-/* The voters of the cluster. An older release leaves zeroes. */
+/* The voters of the cluster. */
 struct lease_voters {
 	uint64_t own_id; /* 0: this node is not a voter */
 	unsigned count;

@@ -29,13 +29,6 @@
 /* Of a READ, in place of an index: see message.def. */
 #define IPC_READ_BY_LEASE UINT64_MAX
 
-/* The payload of FORMAT. */
-enum ipc_format {
-	IPC_FORMAT_QUERY,
-	IPC_FORMAT_TABLES,
-	IPC_FORMAT_TABLES_BEFORE_APPLY_V2,
-};
-
 enum ipc_type {
 #define MESSAGE(name, number, request_max, reply_max) IPC_##name = (number),
 #include "common/ipc/message.def"

@@ -3,9 +3,8 @@
  * really changes. A full database and a short disk admit writes by them
  * (frontend/core/session/drain_credit.h).
  *
- * Releases before 0.6.0 neither send nor read these notes. Both consist of
- * varints: SCRIPT_CHANGE has the fields of struct script_change in their order,
- * and SCRIPT_TAKEN one size.
+ * Both consist of varints: SCRIPT_CHANGE has the fields of struct script_change
+ * in their order, and SCRIPT_TAKEN one size.
  */
 #ifndef COMMON_IPC_SCRIPT_CHANGE_H
 #define COMMON_IPC_SCRIPT_CHANGE_H

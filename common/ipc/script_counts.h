@@ -1,6 +1,6 @@
 /*
  * script_counts - what a script adds to the statistics of INFO, as notes in the
- * reply to SCRIPT (script_message.h). Earlier releases skip such a note.
+ * reply to SCRIPT (script_message.h).
  *
  * A note is u8 SCRIPT_COUNTS, u32 size, and that many bytes: u8 enum
  * script_count_kind, three varints, and a name. Commands go by name, because

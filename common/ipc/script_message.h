@@ -11,7 +11,7 @@
  *          16 compile only, and reply with the digest;
  *          32 a MULTI, see below; 64 a MULTI of one command, whose reply is
  *          not wrapped; 64 without 32, or 1 with 32: report the commands that
- *          it calls, which earlier releases ignore
+ *          it calls
  *     u8   the database that the client has selected
  *     u32  the client: the same number for all scripts of one client
  *     u32  the number of arguments that are keys
@@ -23,14 +23,13 @@
  * arguments as above. Its arguments are the keys that its client watches, each
  * preceded by u8 database and u64 version (0 for a key that was absent). A
  * version with the bit SCRIPT_WATCH_DEADLINE has no key. Its other bits are a
- * time, after which the MULTI is aborted; releases before 0.5.0 always abort
- * it. If that time is SCRIPT_WATCH_PRESENCE, the keys only have to exist;
- * releases before 0.7.0 compare their versions all the same.
+ * time, after which the MULTI is aborted. If that time is
+ * SCRIPT_WATCH_PRESENCE, the keys only have to exist.
  *
  * Bit 128 marks an extended MULTI, which may contain SELECT, HELLO, SCRIPT
  * LOAD, EXISTS and FLUSH, and the CLUSTER commands on the keys of a slot.
- * Releases before 0.4.0 would run those wrongly, and refuse the bit. A script
- * with the bits 1, 16 and 128 is an FCALL: its text is the name of a function.
+ * A script with the bits 1, 16 and 128 is an FCALL: its text is the name of a
+ * function.
  *
  * The reply contains, for each script in the same order:
  *
@@ -45,8 +44,8 @@
  * of a set share keys or a client, and are answered or retried together.
  *
  * If a script called commands that its user may not run, the reply continues
- * with u32 size and bytes for each script, in the same order. Earlier releases
- * neither send nor read this part. It holds these records:
+ * with u32 size and bytes for each script, in the same order. It holds these
+ * records:
  *
  *   - A refusal: u8 enum access (frontend/access/rights.h), u32 size, and the
  *     command or the key.
@@ -68,7 +67,6 @@
  * A frontend allows that by a mark in the upper 12 bits of the client's number:
  * 0xb1c, plus 1 to allow builds, plus 2 to refuse calls that span hash slots.
  * The bit below the mark says that the client has sent CLIENT NO-TOUCH ON.
- * Earlier releases only compare these numbers, so they accept the mark.
  *
  * If a script runs for long, the worker sends BUSY instead, with the script's
  * u32 index, counted from 0. The other scripts must be resent to another

@@ -34,7 +34,7 @@ struct move_stall move_stall_of(struct slice cause, bool needs_repair);
 
 void move_stall_encode(const struct move_stall *stall, struct buffer *out);
 
-/* Returns no stall for malformed bytes, or none, as from release 0.5.0. */
+/* Returns no stall for malformed or missing bytes. */
 struct move_stall move_stall_decode(struct slice *bytes);
 
 /* Creates the file without a stall. Returns NULL if that fails. */

@@ -18,7 +18,7 @@ enum process_rank {
 	PROCESS_READER = 1, /* it may not even write */
 	PROCESS_FRONTEND = 2, /* strangers speak to it */
 	PROCESS_WORKER = 4,
-	PROCESS_FREE = 5, /* an operator's, a server's, or of release 0.1.0 */
+	PROCESS_FREE = 5, /* an operator's or a server's */
 };
 
 /*

@@ -37,7 +37,6 @@ struct access_log {
 	_Atomic uint8_t holds_caches;
 	_Alignas(64) _Atomic uint64_t end; /* hashes that were ever added */
 	_Alignas(64) _Atomic uint32_t hashes[ACCESS_LOG_HASHES];
-	/* The remaining fields are last, since earlier releases lack them. */
 	struct disk_signals disk;
 	_Atomic uint64_t history_locator; /* of the uses: shared_segment.h */
 };

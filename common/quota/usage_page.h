@@ -49,31 +49,30 @@ struct usage_quota {
 	 * QUOTA_OPEN, that is only for deadlines and for draining a queue.
 	 */
 	_Atomic uint64_t room_bytes;
-	/* Keeps the layout of release 0.4.0, which can evict without it. */
 	uint64_t unused;
 	_Atomic uint8_t policy;
 	_Atomic uint8_t state; /* enum quota_state */
 	_Atomic uint8_t may_evict;
-	_Atomic uint8_t refuses_follow_ups; /* 0 before release 0.6.0 */
+	_Atomic uint8_t refuses_follow_ups;
 };
 
 struct usage_page {
 	_Atomic uint8_t has_limits;
 	_Atomic uint8_t has_eviction;
 	_Atomic uint8_t has_closed_quota; /* one is not QUOTA_OPEN */
-	uint8_t unused; /* release 0.4.0 has a flag here */
+	uint8_t unused;
 	_Atomic uint8_t database_count;
 	struct usage_database databases[SHARED_LIMIT];
 	struct usage_quota quotas[SIZE_LIMIT_COUNT];
 	/*
 	 * size_limits_digest() of the configuration alone, and with the stored
-	 * limits. Release 0.4.0 leaves both 0.
+	 * limits.
 	 */
 	_Atomic uint64_t configured_digest;
 	_Atomic uint64_t effective_digest;
 	/*
 	 * The free disk space below which writes may be refused, or caches
-	 * shrink. Release 0.4.0 leaves it 0.
+	 * shrink.
 	 */
 	_Atomic uint64_t disk_floor_bytes;
 };

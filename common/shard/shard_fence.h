@@ -2,8 +2,8 @@
  * shard_fence - decides that a shard must stop serving, and records why.
  *
  * A fenced shard has a reserved instance id in its slot table, so all its nodes
- * refuse keys and moves until `kvctl shard rejoin`, also after a restart. 0.5.0
- * treats it like a restored shard. README.md, "One owner", has the rules.
+ * refuse keys and moves until `kvctl shard rejoin`, also after a restart.
+ * README.md, "One owner", has the rules.
  */
 #ifndef COMMON_SHARD_SHARD_FENCE_H
 #define COMMON_SHARD_SHARD_FENCE_H

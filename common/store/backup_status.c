@@ -31,7 +31,6 @@ backup_status_read(const char *data_directory,
 	backup_target_list_read(data_directory, targets);
 	archive_state_read(data_directory, archive);
 	bucket = find_followed(targets);
-	/* kvctl backup follow of 0.5.0 uploads without a record. */
 	if (archive->uploaded_s == 0 || bucket == NULL)
 		return;
 	archive->gap_s = time_note_read(data_directory, ARCHIVE_GAP_NAME);

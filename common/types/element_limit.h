@@ -17,7 +17,7 @@
 
 /*
  * APPLY_V2, APPLY_V3 and APPLY_V4, as bits of elements_rules(). A mutation of
- * over ELEMENT_BYTES_MAX needs them, because release 0.6.0 cannot decode it.
+ * over ELEMENT_BYTES_MAX needs them.
  */
 #define ELEMENTS_APPLY_V4 (0x490u << ELEMENTS_RULES_BITS)
 

@@ -553,14 +553,13 @@ on_registration_reply(
 
 /*
  * The store keeps a reply for retries until the writer's next batch, in memory
- * and in every recovery point. Release 0.3.0 cannot even open a recovery point
- * with a result of over 16 MiB. So a batch that changes nothing follows such a
- * reply at once.
+ * and in every recovery point. So a batch that changes nothing follows a reply
+ * of over 16 MiB at once.
  */
 static void
 acknowledge_reply(struct write_client *client)
 {
-	/* Every release knows it, and a full disk accepts it. */
+	/* A full disk accepts it. */
 	const struct command nothing = {.op = COMMAND_DELETE,
 	    .flags = COMMAND_IF_ABSENT,
 	    .key = slice_of_string("-")};

@@ -62,8 +62,8 @@ struct control_block {
 	_Atomic uint64_t held_sequence;
 	_Atomic uint64_t held_ms;
 	_Atomic uint64_t collect_bytes;
-	uint64_t unused_table_format; /* release 0.5.0 has a flag here */
-	_Atomic uint64_t features; /* 0 from a storaged before 0.5.0 */
+	uint64_t unused;
+	_Atomic uint64_t features;
 	_Atomic uint64_t is_space_for_compaction;
 	_Atomic uint64_t shards_sequence; /* control_publish_shards() */
 	_Atomic uint64_t drain_reserve_bytes;

@@ -59,7 +59,6 @@ find_first(const struct view_reader *reader)
 	struct error ignored;
 
 	(void)!bus_guard_run(load_flushed, &load, &ignored);
-	/* In an upgrade, storaged 0.6.0 may run, which leaves that word 0. */
 	return u64_min(
 	    u64_max(load.result, view_reader_horizon(reader).sequence),
 	    view_reader_sequence(reader));

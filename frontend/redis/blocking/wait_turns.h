@@ -12,9 +12,8 @@
  *
  * A claim is a sharded message on a channel without subscribers: varints for
  * the database, the number of clients and the milliseconds waited, then the
- * key. Claims for groups have their own channel, which releases before 0.5.0
- * ignore, and the sized name of the group before the key. Claims are repeated,
- * so a lost one does no harm.
+ * key. Claims for groups have their own channel, and the sized name of the
+ * group before the key. Claims are repeated, so a lost one does no harm.
  *
  * Threads    All on the loop's thread.
  */

@@ -229,7 +229,7 @@ cluster_map_locate(const struct cluster_map *map, const struct session *session,
 		return;
 	}
 	resp_client_local(session, address);
-	/* An older supervisor does not pass the address of the cluster port. */
+	/* If the settings name no port, it is the one that the client uses. */
 	if (host_split(address, node->host, sizeof(node->host), &port) &&
 	    node->port == 0)
 		node->port = (unsigned)strtoul(port, NULL, 10);

@@ -303,7 +303,6 @@ take_state(struct resp_call *call, struct stream_id last, int64_t *added,
 /*
  * Returns true if the first option is MAXDELETEDID 0-0. An import adds it to an
  * XSETID that its source has accepted, as Redis 7.0 does below a deleted id.
- * Earlier releases ignore this option, whereas they would refuse a new one.
  */
 static bool
 ignores_deleted_id(const struct resp_call *call)

@@ -18,8 +18,8 @@
 #include "frontend/core/store/tcp_store.h"
 
 /*
- * Up to both of these, watched keys are not charged: programs written for
- * releases before 0.7.0 can watch that much, whatever other clients use.
+ * Up to both of these, watched keys are not charged: every client can watch
+ * that much, whatever other clients use.
  */
 #define UNCHARGED_KEYS_MAX 2048U
 #define UNCHARGED_BYTES_MAX (1U << 20U)

@@ -7,7 +7,7 @@
  *
  *   - A hash cursor, below 2^53, is a position in the order of the keys' hashes
  *     (frontend/core/call/resp_selection.h). It needs no state, but each call
- *     passes over all keys. Releases up to 0.3.0 have only this kind.
+ *     passes over all keys.
  *   - A stored cursor is an even number from 2^53 to 2^54, which a double holds
  *     exactly. Its upper 40 bits name an expiring entry of SYSTEM_DATABASE with
  *     the range of keys that the iteration has not returned yet. The entry is

@@ -19,10 +19,7 @@
 /* The size of each buffer that a session keeps between its requests. */
 #define KEPT_BYTES 8192U
 
-/*
- * How often "If-Match: *" is tried. Only a deletion aborts it, or in an upgrade
- * any write, since a script worker of 0.6.0 compares the key's version.
- */
+/* How often "If-Match: *" is tried. Only a deletion aborts it. */
 #define CONFLICTS_MAX 32U
 
 /* Building the request */

@@ -120,8 +120,8 @@ submit_call(struct resp *resp, struct script_request *request,
 	call->consistency = script_gate_consistency(
 	    resp, request->only_loads || write_intent_exists(&resp->call));
 	/*
-	 * An earlier release refuses a whole message for an extended request,
-	 * and a leader would commit without the system writes.
+	 * An extended request may load or flush the worker's scripts, and a
+	 * leader would commit without the system writes.
 	 */
 	call->runs_alone = request->is_extended || system_writes != NULL;
 	enqueue(resp->tcp->scripts, call);

@@ -213,7 +213,7 @@ parse_path(
 		arguments_fail(args, "Invalid JSONPath `%.*s`: %s",
 		    TEXT_SHOWN(field->identifier, ARGUMENT_SHOWN_BYTES),
 		    cause.text);
-	/* A member that runs 0.6.0 could not read such a definition. */
+	/* A member that runs 0.7.0 could not read such a definition. */
 	else if (field->path.has_regex)
 		arguments_fail(args,
 		    "Invalid JSONPath `%.*s`: an index cannot use '=~'",

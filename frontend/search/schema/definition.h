@@ -3,7 +3,7 @@
  *
  * The stored form keeps the commands' arguments (../FORMAT.md), so the parser
  * must accept for ever what it has accepted once. Wherever it accepts what
- * release 0.6.0 refuses, it must set `needs_v2`.
+ * version 1 of that form lacks, it must set `needs_v2`.
  *
  * Failure    INVALID, with the whole text of the client's error. VERSION or
  *            CORRUPT for stored bytes that this release cannot read.

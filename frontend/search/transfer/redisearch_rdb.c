@@ -264,7 +264,7 @@ read_rule(struct decoder *decoder)
 	command_words_add_string(out, "SCORE");
 	command_words_add_number(out, rdb_module_take_double(decoder->parts));
 	copy_choice(decoder, "LANGUAGE", languages, COUNT_OF(languages), out);
-	/* INDEXALL changes no result, and release 0.6.0 refuses it. */
+	/* INDEXALL changes no result. */
 	if (decoder->parts->encoding >= ENCODING_INDEXALL)
 		skip_integers(decoder, 1);
 }

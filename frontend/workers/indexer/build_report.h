@@ -1,8 +1,8 @@
 /*
  * build_report - reports the progress of the indexes to kvctl cluster upgrade.
  *
- * The file INDEX_STATUS_BUILDS is a JSON object. kvctl of any release reads it,
- * so members are only added:
+ * The file INDEX_STATUS_BUILDS is a JSON object. The previous release's kvctl
+ * reads it too, so members are only added:
  *
  *   indexed_ms  All that the store had at this monotonic time is indexed. A
  *               member replays its log after a restart, so an index that is

@@ -5,7 +5,7 @@
  * named in common/ipc/index_status.h:
  *
  *   LIST     A JSON array of all indexes, those that need attention first.
- *            kvctl of any release reads it, so members are only added.
+ *            The previous release's kvctl reads it, so members are only added.
  *   SUMMARY  {"count":N,"first":[...]}, with the start of that array.
  *   METRICS  In Prometheus's format. The first indexes have series of their
  *            own, and the rest share one, so sums and maxima cover all.
