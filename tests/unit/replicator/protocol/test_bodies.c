@@ -5,13 +5,11 @@
 #include "replicator/protocol/charter.h"
 #include "replicator/protocol/digest_message.h"
 #include "replicator/protocol/forward.h"
-#include "replicator/protocol/hello.h"
 #include "replicator/protocol/manage.h"
 #include "replicator/protocol/pubsub_message.h"
 #include "replicator/protocol/read_message.h"
 #include "replicator/protocol/refusal.h"
 #include "replicator/protocol/roster.h"
-#include "tests/support/formats/hello_size.h"
 #include "tests/support/suite.h"
 
 static void
@@ -151,17 +149,12 @@ refusals_are_as_agreed(void)
 static void
 sizes_must_fit(void)
 {
-	struct hello hello = {
-	    .name = "n1", .address = "h:1", .software = "0.1"};
 	struct charter charter = sample_charter();
-	struct buffer bodies[3] = {{0}, {0}, {0}};
+	struct buffer bodies[2] = {{0}, {0}};
 
-	hello_encode(&hello, &bodies[0]);
-	/* Of a release that is too old, the rest is not read. */
-	bodies[0].end = hello_required_size(&hello);
-	charter_encode(&charter, &bodies[1]);
-	refusal_encode(REFUSAL_WRONG_SERVER, &bodies[2]);
-	for (int i = 0; i < 3; i++) {
+	charter_encode(&charter, &bodies[0]);
+	refusal_encode(REFUSAL_WRONG_SERVER, &bodies[1]);
+	for (int i = 0; i < 2; i++) {
 		size_t whole = buffer_size(&bodies[i]);
 
 		buffer_append_byte(&bodies[i], 0);
@@ -169,14 +162,11 @@ sizes_must_fit(void)
 			/* A copy of just that size, for the sanitizer. */
 			uint8_t *copy = mem_dup(bodies[i].data, size);
 			struct slice body = slice_of(copy, size);
-			struct hello hello_out;
 			struct charter charter_out;
 			enum refusal refusal_out;
 			struct error err;
 
 			CU_ASSERT_EQUAL(i == 0
-				? hello_decode(body, &hello_out, &err)
-				: i == 1
 				? charter_decode(body, &charter_out, &err)
 				: refusal_decode(body, &refusal_out, &err),
 			    size == whole ? STATUS_OK : STATUS_CORRUPT);
