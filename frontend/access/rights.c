@@ -294,15 +294,15 @@ rights_restrict_module_write(const struct user *user, struct command *command)
 
 /*
  * Other clients never see user changes. Rules that denied SYNC and REPLCONF
- * before these were served must keep their meaning. A user that lacks only a
- * new command may trace under release 0.6.0, so it may here too.
+ * before these were served must keep their meaning. So must rules that predate
+ * the commands of release 0.7.0.
  */
 static bool
 is_needed_to_trace(const char *command)
 {
 	return strncmp(command, "acl", 3) != 0 &&
 	    strcmp(command, "sync") != 0 && strcmp(command, "replconf") != 0 &&
-	    !stored_rules_is_new(slice_of_string(command));
+	    !stored_rules_is_added_in_0_7(slice_of_string(command));
 }
 
 enum access

@@ -1,30 +1,20 @@
 #include "frontend/access/stored_rules.h"
 
-#include <stdlib.h>
-
 #include "common/base/text.h"
-#include "frontend/access/command_set.h"
 
 /* Has no effect of its own, because PFSELFTEST is not served. */
 #define DENIAL_MARKER "-pfselftest"
+/* An operator's rule on that command. Only the marker is case-sensitive. */
+#define ESCAPED_MARKER "-PFSELFTEST"
 
-static const char *const previous_names[] = {
+static const char *const added_in_0_7[] = {
 #include "frontend/access/previous_names.def"
-};
-
-static int
-compare_names(const void *name, const void *row)
-{
-	return slice_compare(*(const struct slice *)name,
-	    slice_of_string(*(const char *const *)row));
-}
+    NULL};
 
 bool
-stored_rules_is_new(struct slice name)
+stored_rules_is_added_in_0_7(struct slice name)
 {
-	return bsearch(&name, previous_names,
-		   sizeof(previous_names) / sizeof(previous_names[0]),
-		   sizeof(previous_names[0]), compare_names) == NULL;
+	return text_is_any(name, added_in_0_7);
 }
 
 static void
@@ -40,47 +30,14 @@ is_marker(struct slice rule)
 	return slice_equal(rule, slice_of_string(DENIAL_MARKER));
 }
 
-/* An operator's own rule must not be mistaken for the marker. */
-static bool
-needs_preamble(struct slice rules)
+void
+stored_rules_encode(struct slice rules, struct buffer *out)
 {
 	struct slice rule;
 
 	while (text_cut_word(&rules, &rule))
-		if (is_marker(rule) ||
-		    stored_rules_is_new(text_behind(rule, 1)))
-			return true;
-	return false;
-}
-
-void
-stored_rules_append_preamble(struct slice rules, struct buffer *out)
-{
-	struct slice rule;
-
-	if (!needs_preamble(rules))
-		return;
-	while (text_cut_word(&rules, &rule)) {
-		buffer_append_byte(out, '&');
-		append_rule(out, rule);
-	}
-	append_rule(out, slice_of_string("resetchannels"));
-}
-
-void
-stored_rules_append_previous(struct slice rules, struct buffer *out)
-{
-	bool omits_denial = false;
-	struct slice rule;
-
-	while (text_cut_word(&rules, &rule)) {
-		if (stored_rules_is_new(text_behind(rule, 1)))
-			omits_denial |= rule.data[0] == '-';
-		else
-			append_rule(out, rule);
-	}
-	if (omits_denial)
-		append_rule(out, slice_of_string(DENIAL_MARKER));
+		append_rule(out,
+		    is_marker(rule) ? slice_of_string(ESCAPED_MARKER) : rule);
 }
 
 static bool
@@ -90,16 +47,14 @@ is_command_rule(struct slice rule)
 }
 
 static void
-deny_new_commands(bool (*is_new)(struct slice name), struct buffer *out)
+deny_added_commands(struct buffer *out)
 {
-	for (unsigned i = 0; command_set_name(i) != NULL; i++)
-		if (is_new(slice_of_string(command_set_name(i))))
-			buffer_printf(out, "-%s%c", command_set_name(i), '\0');
+	for (size_t i = 0; added_in_0_7[i] != NULL; i++)
+		buffer_printf(out, "-%s%c", added_in_0_7[i], '\0');
 }
 
 bool
-stored_rules_decode(
-    struct slice stored, bool (*is_new)(struct slice name), struct buffer *out)
+stored_rules_decode(struct slice stored, struct buffer *out)
 {
 	bool has_preamble = slice_starts_with(stored, slice_of_string("&"));
 	bool is_in_preamble = has_preamble;
@@ -114,7 +69,7 @@ stored_rules_decode(
 		append_rule(out, rule);
 		/* Release 0.6.0 has rewritten it, and lost a denial. */
 		if (!has_preamble && is_marker(rule))
-			deny_new_commands(is_new, out);
+			deny_added_commands(out);
 	}
 	return true;
 }

@@ -1,10 +1,6 @@
 /*
- * stored_rules - stores a user's rules on commands so that release 0.6.0 reads
- * them. That release locks out a user whose record has a name that it does not
- * know. README.md describes the format.
- *
- * `rules` are the rules on commands, with blanks between. Stored rules each end
- * in a zero byte.
+ * stored_rules - the stored form of a user's rules on commands, including the
+ * preambles that release 0.7.0 writes. README.md describes the format.
  *
  * Threads  Pure.
  */
@@ -16,21 +12,19 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 
-/* Returns true if release 0.6.0 lacks this command or "@category". */
-bool stored_rules_is_new(struct slice name);
-
-/* Appends the start of the stored rules, which is empty for most users. */
-void stored_rules_append_preamble(struct slice rules, struct buffer *out);
-
-/* Appends the rules on commands that release 0.6.0 evaluates. */
-void stored_rules_append_previous(struct slice rules, struct buffer *out);
+/* Returns true if release 0.7.0 added this command. */
+bool stored_rules_is_added_in_0_7(struct slice name);
 
 /*
- * Appends the rules that this release evaluates, each followed by a zero byte.
- * Returns false if the last stored rule is unterminated. `is_new` is
- * stored_rules_is_new(), except in tests.
+ * Appends the rules on commands, each followed by a zero byte. In `rules` they
+ * are separated by blanks.
  */
-bool stored_rules_decode(
-    struct slice stored, bool (*is_new)(struct slice name), struct buffer *out);
+void stored_rules_encode(struct slice rules, struct buffer *out);
+
+/*
+ * Appends the rules to evaluate, each followed by a zero byte. Returns false if
+ * the last stored rule is unterminated.
+ */
+bool stored_rules_decode(struct slice stored, struct buffer *out);
 
 #endif

@@ -20,7 +20,6 @@
 #define FORMAT 2
 
 #define COMMAND_NAME_BYTES_MAX 63
-/* With all known names, these fit into the channel patterns of a preamble. */
 #define UNKNOWN_NAMES_MAX 1024
 
 struct user *
@@ -556,14 +555,11 @@ user_encode(const struct user *user, struct buffer *out)
 	struct buffer secrets = {0};
 	uint8_t format = FORMAT_MIN;
 
-	stored_rules_append_preamble(
-	    buffer_slice(&user->command_rules), &rules);
 	describe_without_commands(user, '\0', &rules);
 	/* Release 0.7.0 ignores a repeated rule or secret. */
 	if (user->admits_other_hosts)
 		buffer_printf(&rules, "nopass%c", '\0');
-	stored_rules_append_previous(
-	    buffer_slice(&user->command_rules), &rules);
+	stored_rules_encode(buffer_slice(&user->command_rules), &rules);
 	for (size_t i = 0; i < user->secret_count; i++) {
 		for (unsigned copy = 0; copy < user->secret_sources[i]; copy++)
 			sized_append(&secrets, buffer_slice(&user->secrets[i]));
@@ -627,8 +623,7 @@ static enum status
 decode_rules(struct user *user, struct slice stored, struct error *err)
 {
 	struct buffer rules = {0};
-	enum status status =
-	    stored_rules_decode(stored, stored_rules_is_new, &rules)
+	enum status status = stored_rules_decode(stored, &rules)
 	    ? apply_stored(user, buffer_slice(&rules), err)
 	    : error_set(err, STATUS_CORRUPT, "unterminated ACL rules");
 

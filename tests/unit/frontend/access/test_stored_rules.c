@@ -1,14 +1,6 @@
 #include "frontend/access/stored_rules.h"
 #include "tests/support/suite.h"
 
-/* Stands for an older release that lacked two of today's commands. */
-static bool
-is_new(struct slice name)
-{
-	return slice_equal(name, slice_of_string("getdel")) ||
-	    slice_equal(name, slice_of_string("client|kill"));
-}
-
 static void
 replace(struct buffer *text, uint8_t from, uint8_t to)
 {
@@ -32,8 +24,7 @@ check_encoded(const char *rules, const char *wanted)
 {
 	struct buffer stored = {0};
 
-	stored_rules_append_preamble(slice_of_string(rules), &stored);
-	stored_rules_append_previous(slice_of_string(rules), &stored);
+	stored_rules_encode(slice_of_string(rules), &stored);
 	check_rules(&stored, wanted);
 }
 
@@ -45,20 +36,16 @@ check_decoded(const char *text, const char *wanted)
 
 	buffer_printf(&stored, "%s", text);
 	replace(&stored, ' ', '\0');
-	CU_ASSERT_TRUE(
-	    stored_rules_decode(buffer_slice(&stored), is_new, &rules));
+	CU_ASSERT_TRUE(stored_rules_decode(buffer_slice(&stored), &rules));
 	check_rules(&rules, wanted);
 	buffer_deinit(&stored);
 }
 
 static void
-only_new_names_need_a_preamble(void)
+rules_are_stored_without_a_preamble(void)
 {
 	check_encoded("-@all +get +acl|cat", "-@all +get +acl|cat ");
-	check_encoded("-@all +later +get",
-	    "&-@all &+later &+get resetchannels -@all +get ");
-	check_encoded("+@all -@later -get",
-	    "&+@all &-@later &-get resetchannels +@all -get -pfselftest ");
+	check_encoded("+@all -kv.status -@later", "+@all -kv.status -@later ");
 }
 
 static void
@@ -73,24 +60,23 @@ static void
 a_lost_denial_denies_all_new_commands(void)
 {
 	check_decoded("on +@all -pfselftest +@read ",
-	    "on +@all -pfselftest -getdel -client|kill +@read ");
+	    "on +@all -pfselftest -kv.status +@read ");
 }
 
 static void
 an_own_rule_on_pfselftest_denies_nothing_else(void)
 {
-	const char *stored =
-	    "&+@all &-pfselftest resetchannels +@all -pfselftest ";
-
-	check_encoded("+@all -pfselftest", stored);
-	check_decoded(stored, "+@all -pfselftest resetchannels ");
+	check_encoded("+@all -pfselftest", "+@all -PFSELFTEST ");
+	check_decoded("+@all -PFSELFTEST ", "+@all -PFSELFTEST ");
+	check_decoded("&+@all &-pfselftest resetchannels +@all -pfselftest ",
+	    "+@all -pfselftest resetchannels ");
 }
 
 int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
-	    SUITE_CASE(only_new_names_need_a_preamble),
+	    SUITE_CASE(rules_are_stored_without_a_preamble),
 	    SUITE_CASE(a_preamble_replaces_only_the_rules_on_commands),
 	    SUITE_CASE(a_lost_denial_denies_all_new_commands),
 	    SUITE_CASE(an_own_rule_on_pfselftest_denies_nothing_else),
