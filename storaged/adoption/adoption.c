@@ -10,6 +10,7 @@
 #include "common/os/path.h"
 #include "common/store/store_identity.h"
 #include "common/store/store_layout.h"
+#include "common/store/store_mark.h"
 #include "storaged/manifest/manifest.h"
 #include "storaged/options/shard_config.h"
 
@@ -156,7 +157,11 @@ adoption_perform(const struct shard_config *config,
 	enum status status = STATUS_OK;
 
 	*refusal = (struct error){0};
-	if (prepare(&taking, refusal) == STATUS_OK)
+	/* The other replica's tables may have leaks. */
+	if (store_mark_remove(config->options.fs,
+		config->options.data_directory, STORE_NO_LEAKS_NAME,
+		refusal) == STATUS_OK &&
+	    prepare(&taking, refusal) == STATUS_OK)
 		status = manifest_create(config->options.fs, config->directory,
 		    config->options.store_id, taking.old_manifest + 1,
 		    &taking.next, err);

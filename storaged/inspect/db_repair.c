@@ -254,6 +254,9 @@ apply(struct repair *repair, struct error *err)
 	    /* The indexes may have keys that the store loses. */
 	    store_mark_remove(
 		fs, folder->shard_directory, STORE_LINEAGE, err) != STATUS_OK ||
+	    /* Older tables may return, and with them leaked buckets. */
+	    store_mark_remove(fs, folder->path, STORE_NO_LEAKS_NAME, err) !=
+		STATUS_OK ||
 	    ((repair->journal_begins || repair->journal_is_damaged) &&
 		store_mark_set(fs, folder->path, STORE_REWOUND_NAME, err) !=
 		    STATUS_OK) ||

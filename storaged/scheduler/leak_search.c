@@ -9,6 +9,8 @@
 #include "common/lsm/view/view_reader.h"
 #include "common/lsm/view/view_scan.h"
 #include "common/os/clock.h"
+#include "common/store/store_layout.h"
+#include "common/store/store_mark.h"
 #include "common/types/large.h"
 #include "storaged/compaction/leaks.h"
 #include "storaged/options/lanes.h"
@@ -23,7 +25,8 @@
 struct leak_search {
 	struct executor_job job;
 	struct view_reader_options reader;
-	struct tree *tree; /* borrowed, as the next one */
+	struct tree *tree; /* borrowed, as the next two */
+	struct file_system *fs;
 	struct executor *executor;
 	bool is_running;
 	bool is_replicated;
@@ -33,13 +36,15 @@ struct leak_search {
 	uint64_t next_version; /* the first that is unchecked */
 	uint64_t sequence; /* the last that a job has seen */
 	bool is_complete;
+	bool is_final; /* it began when the store could leak no more */
+	bool may_have_leaks; /* it found some, or has not read everything */
 };
 
 /* On the side lane */
 
 /* Returns a scan of the large values from next_version on, or NULL. */
 static struct view_scan *
-scan_versions(const struct leak_search *search, struct view_reader *reader)
+scan_versions(struct leak_search *search, struct view_reader *reader)
 {
 	struct large_key start = large_owner_key(search->next_version);
 	struct large_key end = large_field_due_bound(0);
@@ -52,10 +57,13 @@ scan_versions(const struct leak_search *search, struct view_reader *reader)
 
 	/* At the time 0 the scan also returns buckets of expired fields. */
 	if (key_space_range(&search->found.spaces, ELEMENTS_DATABASE, &range,
-		&memory, &placed) &&
-	    view_reader_scan(
-		reader, placed.start, placed.end, &scan, &ignored) == STATUS_OK)
-		view_scan_backdate(scan, UINT64_MAX, 0);
+		&memory, &placed)) {
+		if (view_reader_scan(reader, placed.start, placed.end, &scan,
+			&ignored) == STATUS_OK)
+			view_scan_backdate(scan, UINT64_MAX, 0);
+		else
+			search->may_have_leaks = true;
+	}
 	arena_deinit(&memory);
 	return scan;
 }
@@ -79,8 +87,11 @@ check_next_version(struct leak_search *search, struct view_reader *reader)
 	struct error ignored;
 
 	while (page.count == 0 && !page.is_end && !*stop)
-		if (view_scan_read(scan, &limits, &page, &ignored) != STATUS_OK)
+		if (view_scan_read(scan, &limits, &page, &ignored) !=
+		    STATUS_OK) {
 			page = (struct view_scan_page){.is_end = true};
+			search->may_have_leaks = true;
+		}
 	has_version = page.count > 0 &&
 	    large_key_version(key_space_strip(&found->spaces, ELEMENTS_DATABASE,
 				  page.entries->key),
@@ -91,7 +102,9 @@ check_next_version(struct leak_search *search, struct view_reader *reader)
 		found->versions = array_grow(
 		    found->versions, found->count, sizeof(*found->versions));
 		found->versions[found->count++] = version;
+		search->may_have_leaks = true;
 	}
+	search->may_have_leaks |= *stop;
 	if (has_version)
 		search->next_version = version + 1;
 	view_scan_close(scan);
@@ -107,9 +120,9 @@ run_job(struct executor_job *job)
 	struct error ignored;
 	uint64_t end_ms;
 
-	search->is_complete =
-	    view_reader_refresh(reader, &ignored) != STATUS_OK;
-	if (!search->is_complete) {
+	if (view_reader_refresh(reader, &ignored) != STATUS_OK) {
+		search->is_complete = search->may_have_leaks = true;
+	} else {
 		search->found.spaces = view_reader_spaces(reader);
 		search->sequence = view_reader_sequence(reader);
 	}
@@ -117,6 +130,9 @@ run_job(struct executor_job *job)
 	while (!search->is_complete && clock_monotonic_ms(clock) < end_ms)
 		search->is_complete = !check_next_version(search, reader);
 	view_reader_close(reader);
+	if (search->is_complete && search->is_final && !search->may_have_leaks)
+		(void)!store_mark_set(search->fs, search->reader.data_directory,
+		    STORE_NO_LEAKS_NAME, &ignored);
 }
 
 /* On the engine's thread */
@@ -131,13 +147,12 @@ on_job_done(struct executor_job *job)
 
 /* The entries that release 0.4.0 has logged all precede that feature. */
 static bool
-may_replay_leaks(const struct leak_search *search)
+may_leak(const struct leak_search *search)
 {
 	struct control_status status;
 
 	control_load_status(tree_control(search->tree), &status);
-	return search->is_replicated &&
-	    (status.features & FEATURE_APPLY_V2) == 0;
+	return (status.features & FEATURE_APPLY_V2) == 0;
 }
 
 uint64_t
@@ -147,7 +162,14 @@ leak_search_step(struct leak_search *search)
 		return 0;
 	if (search->is_complete && search->found.count > 0)
 		return search->sequence;
-	if (!search->is_complete && !may_replay_leaks(search)) {
+	/* A standalone store is searched at once, and again when it is raised. */
+	if (!search->is_final && !search->may_have_leaks && !may_leak(search)) {
+		search->is_final = true;
+		search->is_complete = false;
+		search->next_version = 0;
+	}
+	if (!search->is_complete &&
+	    (search->is_final || !search->is_replicated)) {
 		search->is_running = true;
 		executor_submit(search->executor, LANE_SIDE, &search->job);
 	}
@@ -189,8 +211,11 @@ leak_search_create(const struct shard_config *config, struct tree *tree,
 	    .goes_by_store_clock = true,
 	    .cache_bytes = CACHE_BYTES};
 	search->tree = tree;
+	search->fs = options->fs;
 	search->executor = executor;
 	search->is_replicated = options->replicated;
+	search->is_complete = search->is_final =
+	    store_has(options->data_directory, STORE_NO_LEAKS_NAME);
 	return search;
 }
 

@@ -2,10 +2,15 @@
  * leak_search - finds leaked buckets (compaction/leaks.h), and marks the tables
  * that hold them for a rewrite.
  *
- * The search reads the first entry of each large value. It runs once after the
- * store is opened, in a replica as soon as the log of release 0.4.0 is applied.
+ * The search reads the first entry of each large value. It runs after the store
+ * is opened, in a replica as soon as the log of release 0.4.0 is applied.
  *
- * Failure  A search that cannot read the store ends with what it has found.
+ * It is a migration. Once it finds nothing in a store with FEATURE_APPLY_V2,
+ * which leaks no more, it creates the file STORE_NO_LEAKS_NAME and never runs
+ * again. Whatever brings other tables into the store removes that file first.
+ *
+ * Failure  A search that cannot read the store ends with what it has found. It
+ *          runs again at the next start, as does one that cannot create the file.
  * Threads  The engine's thread; reading takes place on the side lane.
  */
 #ifndef STORAGED_SCHEDULER_LEAK_SEARCH_H

@@ -41,7 +41,8 @@ check_is_ours_or_empty(void *context, const char *name, struct error *err)
 	static const char *const ours[] = {STORE_LOCK_NAME, STORE_RUNTIME_NAME,
 	    "runtime.new", "store.new", STORE_UNUSED_NAME, STORE_INSTANCE_NAME,
 	    STORE_CREATED_0_6_NAME, STORE_CREATED_0_7_NAME,
-	    STORE_CREATED_0_8_NAME, STORE_PASSWORD_NAME, "lost+found"};
+	    STORE_CREATED_0_8_NAME, STORE_NO_LEAKS_NAME, STORE_PASSWORD_NAME,
+	    "lost+found"};
 	const char *path = context;
 	char index[PATH_BYTES_MAX];
 

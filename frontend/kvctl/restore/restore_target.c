@@ -36,7 +36,8 @@ count_name(void *context, const char *name, struct error *err)
 	static const char *const names[] = {STORE_IDENTITY_NAME,
 	    STORE_ONLY_SHARD_NAME, RESTORE_DOWNLOAD_NAME, "order",
 	    BACKUP_STALE_NAME, BACKUP_DAMAGED_NAME, PROVENANCE_NAME,
-	    SHARD_RESTORE_RECORD_NAME, (SHARD_RESTORE_RECORD_NAME ".new")};
+	    STORE_NO_LEAKS_NAME, SHARD_RESTORE_RECORD_NAME,
+	    (SHARD_RESTORE_RECORD_NAME ".new")};
 	struct census *census = context;
 	bool is_known = strlen(name) == strlen(RESTORE_TAR_PREFIX "XXXXXX") &&
 	    strncmp(name, RESTORE_TAR_PREFIX, strlen(RESTORE_TAR_PREFIX)) == 0;
@@ -171,7 +172,8 @@ restore_target_finish(struct restore_target *target, struct error *err)
 {
 	/* A server that ran on the backup has left the others. */
 	static const char *const names[] = {STORE_RUNTIME_NAME,
-	    STORE_INSTANCE_NAME, STORE_PASSWORD_NAME, STORE_RESTORING_NAME};
+	    STORE_INSTANCE_NAME, STORE_PASSWORD_NAME, STORE_NO_LEAKS_NAME,
+	    STORE_RESTORING_NAME};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (store_mark_remove(file_system_real(), target->path,
