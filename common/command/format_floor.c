@@ -14,11 +14,11 @@ format_floor_apply_version(uint32_t features)
 	if ((features & FEATURE_APPLY_V5) != 0)
 		return APPLY_VERSION_NEWEST;
 	if ((features & FEATURE_APPLY_V4) != 0)
-		return APPLY_VERSION_0_7;
+		return APPLY_VERSION_FLOOR;
 	if ((features & FEATURE_APPLY_V3) != 0)
-		return APPLY_VERSION_0_6;
-	return (features & FEATURE_APPLY_V2) != 0 ? APPLY_VERSION_FLOOR
-						  : APPLY_VERSION_FIRST;
+		return APPLY_VERSION_3;
+	return (features & FEATURE_APPLY_V2) != 0 ? APPLY_VERSION_2
+						  : APPLY_VERSION_1;
 }
 
 static struct command
@@ -26,12 +26,8 @@ enable_rules(enum apply_version version)
 {
 	if (version == APPLY_VERSION_NEWEST)
 		return command_enable_apply_v5();
-	if (version == APPLY_VERSION_0_7)
-		return command_enable_apply_v4();
-	if (version == APPLY_VERSION_0_6)
-		return command_enable_apply_v3();
 	CHECK(version == APPLY_VERSION_FLOOR);
-	return command_enable_apply_v2();
+	return command_enable_apply_v4();
 }
 
 void

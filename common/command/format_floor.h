@@ -10,8 +10,8 @@
  * A store is raised by ordinary batches, so a crash leaves it either raised or
  * unchanged, and all replicas change their rules at the same log entry.
  *
- * The same batches can add later write rules, of which the newest rule out the
- * previous release. They do for a new store, and for `kvctl upgrade-format`.
+ * The same batches can add the newest write rules, which rule out the previous
+ * release. They do for a new store, and for `kvctl upgrade-format`.
  */
 #ifndef COMMON_COMMAND_FORMAT_FLOOR_H
 #define COMMON_COMMAND_FORMAT_FLOOR_H
@@ -21,19 +21,19 @@
 
 struct command;
 
-#define FEATURES_FLOOR \
-	(FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS | FEATURE_APPLY_V2)
+#define FEATURES_FLOOR                                                    \
+	(FEATURES_NUMBERED | FEATURE_CHUNKED_STRINGS | FEATURE_APPLY_V2 | \
+	    FEATURE_APPLY_V3 | FEATURE_APPLY_V4)
 
 /* The changed rules above the floor. */
-#define FEATURES_LATER_RULES \
-	(FEATURE_APPLY_V3 | FEATURE_APPLY_V4 | FEATURE_APPLY_V5)
+#define FEATURES_LATER_RULES FEATURE_APPLY_V5
 
 /* Versions of the write rules, as in the field `apply_version` of a status. */
 enum apply_version {
-	APPLY_VERSION_FIRST = 1,
-	APPLY_VERSION_FLOOR = 2,
-	APPLY_VERSION_0_6 = 3,
-	APPLY_VERSION_0_7 = 4,
+	APPLY_VERSION_1 = 1,
+	APPLY_VERSION_2 = 2,
+	APPLY_VERSION_3 = 3,
+	APPLY_VERSION_FLOOR = 4,
 	APPLY_VERSION_NEWEST = 5
 };
 

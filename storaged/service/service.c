@@ -638,8 +638,7 @@ start(struct service *service, const struct engine_options *options,
 	if (open_engine(service, options, err) != STATUS_OK)
 		return err->code;
 	if (!service->replicated)
-		service->floor = store_floor_make(
-		    service->engine, options->runtime_directory);
+		service->floor = store_floor_make(service->engine);
 	mark_later_features(service);
 	service->tick = loop_timer_create(loop, on_tick, service);
 	service->delay = loop_timer_create(loop, on_delay, service);

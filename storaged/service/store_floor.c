@@ -3,29 +3,25 @@
 #include "common/command/batch.h"
 #include "common/os/random.h"
 #include "common/store/store_layout.h"
-#include "common/worker/reload_trial.h"
 #include "storaged/engine.h"
 
 static enum apply_version
 choose_version(const struct engine *engine)
 {
-	if (!engine_is_new(engine))
-		return APPLY_VERSION_FLOOR;
-	if (engine_has_mark(engine, STORE_CREATED_0_8_NAME))
-		return APPLY_VERSION_NEWEST;
-	/* The release that has created the store must still open it. */
-	return engine_has_mark(engine, STORE_CREATED_0_7_NAME)
-	    ? APPLY_VERSION_0_7
-	    : APPLY_VERSION_0_6;
+	/* If the previous release has created it, that must still open it. */
+	return engine_is_new(engine) &&
+		engine_has_mark(engine, STORE_CREATED_0_8_NAME)
+	    ? APPLY_VERSION_NEWEST
+	    : APPLY_VERSION_FLOOR;
 }
 
 struct store_floor
-store_floor_make(const struct engine *engine, const char *runtime_directory)
+store_floor_make(const struct engine *engine)
 {
 	struct engine_log_state state;
 
 	engine_log_state(engine, &state);
-	return (struct store_floor){.runtime_directory = runtime_directory,
+	return (struct store_floor){
 	    .is_due = !format_floor_is_in(state.features),
 	    .version = choose_version(engine)};
 }
@@ -53,10 +49,6 @@ raise_store(struct store_floor *floor, struct engine *engine,
 	enum status status;
 	uint64_t writer;
 
-	if (reload_trial_is_pending(floor->runtime_directory)) {
-		error_set(refusal, STATUS_BUSY, "the node is being upgraded");
-		return STATUS_OK;
-	}
 	random_fill(&writer, sizeof(writer));
 	for (unsigned i = 0; i < FLOOR_STEP_COUNT; i++) {
 		format_floor_encode(i, writer, floor->version, &batches[i]);

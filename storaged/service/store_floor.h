@@ -21,14 +21,11 @@ struct engine;
 struct engine_request;
 
 struct store_floor {
-	const char *runtime_directory;
 	bool is_due; /* the next write raises the store */
 	enum apply_version version; /* of the rules that it then gets */
 };
 
-/* Borrows `runtime_directory`. */
-struct store_floor
-store_floor_make(const struct engine *engine, const char *runtime_directory);
+struct store_floor store_floor_make(const struct engine *engine);
 
 /* Like engine_write(), but raises the store first if that is due. */
 enum status store_floor_write(struct store_floor *floor, struct engine *engine,

@@ -255,7 +255,7 @@ kvctl_upgrade_format(const struct kvctl *kvctl)
 
 	if (read_apply_versions(kvctl, &versions, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	if (versions.newest < APPLY_VERSION_0_7)
+	if (versions.newest < APPLY_VERSION_FLOOR)
 		return kvctl_say(EXIT_REFUSED,
 		    "the node runs a release before " VERSION_PREVIOUS
 		    "; upgrade the node first");

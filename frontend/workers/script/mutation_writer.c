@@ -23,7 +23,7 @@ add_command(struct mutation_writer *writer, struct slice mutation)
 {
 	writer->command.value = mutation;
 	writer->command.delta = elements_rules(mutation);
-	/* Without APPLY_V4, HINCRBY can lengthen a field of the full size. */
+	/* Before APPLY_V4, HINCRBY could store a field beyond the limit. */
 	writer->has_oversized_element |= !elements_fit(mutation);
 	writer->has_room = writer->has_room && !writer->has_oversized_element &&
 	    batch_builder_add(writer->out, &writer->command);

@@ -456,8 +456,7 @@ evaluate_group(struct group *group, struct reply *out, struct error *err)
 	    .rules = ELEMENTS_RULES_MAX,
 	    .chunks_strings = true,
 	    .is_apply_v2 = true,
-	    .has_v4_limits = (tcp_store_features(&overlay->snapshot) &
-				 FEATURE_APPLY_V4) != 0,
+	    .has_v4_limits = true,
 	    .seed = SEED,
 	    .writes = overlay->writes,
 	    .memory_bytes_max = evaluation_bytes_max(group),

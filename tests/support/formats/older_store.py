@@ -79,8 +79,9 @@ def start_upgraded_cluster(cluster):
 
 
 def make_floor_store(node):
-    """Call before the first start. The store gets only the rules of the floor,
-    as if 0.5.0 had created it."""
+    """Call before the first start. The store does not count as new, so it gets
+    only the floor of the release that first writes to it. That of 0.7.0 is
+    APPLY_V2."""
     flags, node.flags = node.flags, []
     node.start().end_clean()
     node.flags = flags

@@ -24,9 +24,11 @@ cluster: {election_timeout: %dms, heartbeat: %dms}
 
 
 def has_floor(node):
-    """Returns true if the store reports the format that all stores get."""
+    """Returns true if the store reports the floor of its node's release."""
     status = store_status(node.runtime_path("sink-0.sock"), PATIENCE) or {}
-    return status.get("apply_version", 1) >= 2 and status["entry_checksums"]
+    floor = 4 if status.get("apply_version_max", 0) > 4 else 2
+    return (status.get("apply_version", 1) >= floor and
+            status["entry_checksums"])
 
 
 class Cluster:
