@@ -20,8 +20,7 @@ static struct node_identity
 describe_report(const struct shard_report *report)
 {
 	const struct slot_table *table = report->info.table;
-	struct node_identity identity = {.is_known = true,
-	    .is_cluster = report->is_cluster,
+	struct node_identity identity = {.is_cluster = report->is_cluster,
 	    .is_enabled = report->is_enabled,
 	    .instance_id = report->instance_id,
 	    .generation = report->info.generation};
@@ -37,6 +36,21 @@ describe_report(const struct shard_report *report)
 	return identity;
 }
 
+static enum status
+ask_store_id(struct client *client, struct node_identity *identity,
+    struct frame_reply *reply, struct error *err)
+{
+	const struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
+	struct slice id;
+
+	if (client_call(client, &request, reply, err) != STATUS_OK)
+		return err->code;
+	id = frame_reply_info(reply, "store_id");
+	if (id.size > 0 && id.size < sizeof(identity->store_id))
+		memcpy(identity->store_id, id.data, id.size);
+	return STATUS_OK;
+}
+
 enum status
 node_identity_ask(struct client *client, struct node_identity *out,
     struct frame_reply *reply, struct error *err)
@@ -44,6 +58,7 @@ node_identity_ask(struct client *client, struct node_identity *out,
 	const struct frame_request request = {
 	    .opcode = FRAME_OPCODE_SHARD, .flags = FRAME_CONSISTENCY_LOCAL};
 	enum status status = client_call(client, &request, reply, err);
+	struct node_identity identity;
 	struct shard_report report;
 
 	*out = (struct node_identity){0};
@@ -53,8 +68,13 @@ node_identity_ask(struct client *client, struct node_identity *out,
 		reply->failure.status = FRAME_STATUS_INTERNAL;
 		return err->code;
 	}
-	*out = describe_report(&report);
+	identity = describe_report(&report);
 	shard_report_deinit(&report);
+	if (!identity.is_sharded &&
+	    ask_store_id(client, &identity, reply, err) != STATUS_OK)
+		return err->code;
+	*out = identity;
+	out->is_known = true;
 	return STATUS_OK;
 }
 
@@ -68,8 +88,13 @@ bool
 node_identity_has_same_data(
     const struct node_identity *known, const struct node_identity *found)
 {
+	/* `kvctl cluster found` may give the store a new instance. */
+	bool is_converted = !known->is_cluster && found->is_cluster &&
+	    known->store_id[0] != '\0' &&
+	    strcmp(known->store_id, found->store_id) == 0;
+
 	return known->instance_id == 0 || found->instance_id == 0 ||
-	    is_same_instance(known, found);
+	    is_same_instance(known, found) || is_converted;
 }
 
 static enum status
@@ -137,8 +162,8 @@ node_identity_format(const struct node_identity *identity, struct buffer *out)
 	    identity->instance_id, identity->is_cluster, identity->is_sharded,
 	    identity->shard);
 	hex_append(out, identity->deployment_id, DEPLOYMENT_ID_BYTES);
-	/* The previous release requires this field. */
-	buffer_printf(out, " store -\n");
+	buffer_printf(out, " store %s\n",
+	    identity->store_id[0] != '\0' ? identity->store_id : "-");
 }
 
 bool
@@ -151,9 +176,9 @@ node_identity_parse(const char *text, struct node_identity *out)
 
 	if (sscanf(text,
 		"instance %16" SCNx64
-		" cluster %c sharded %c shard %3u of %32s",
+		" cluster %c sharded %c shard %3u of %32s store %32s",
 		&identity.instance_id, &is_cluster, &is_sharded,
-		&identity.shard, deployment) != 5)
+		&identity.shard, deployment, identity.store_id) != 6)
 		return false;
 	for (size_t i = 0; i < DEPLOYMENT_ID_BYTES; i++) {
 		int byte = text_hex_byte(slice_of(&deployment[2 * i], 2));
@@ -164,6 +189,8 @@ node_identity_parse(const char *text, struct node_identity *out)
 	}
 	identity.is_cluster = is_cluster == '1';
 	identity.is_sharded = is_sharded == '1';
+	if (strcmp(identity.store_id, "-") == 0)
+		identity.store_id[0] = '\0';
 	*out = identity;
 	return true;
 }

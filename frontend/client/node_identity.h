@@ -15,6 +15,7 @@
 #include "common/base/status.h"
 
 #define NODE_DEPLOYMENT_ID_BYTES 16
+#define NODE_STORE_ID_BYTES 33
 #define NODE_IDENTITY_LINE_BYTES 160
 
 struct buffer;
@@ -34,6 +35,7 @@ struct node_identity {
 	/* 0: the node is in no cluster yet. */
 	uint64_t instance_id;
 	uint64_t generation;
+	char store_id[NODE_STORE_ID_BYTES]; /* empty if it is sharded */
 };
 
 /* The conditions on the node that receives a request. */
