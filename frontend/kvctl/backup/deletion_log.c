@@ -68,11 +68,10 @@ print_json(const char *time, const struct command *command,
 	json_t *row = json_pack(
 	    "{s:s, s:i}", "time", time, "database", (int)deletion->database);
 
-	if (command->op == COMMAND_DELETE_RANGE) {
+	if (deletion->command == NULL) {
 		output_set(row, "start", command->key);
 		output_set(row, "end", command->value);
-	}
-	if (deletion->command != NULL) {
+	} else {
 		json_object_set_new(
 		    row, "command", json_string(deletion->command));
 		output_set(row, "name", deletion->name);
