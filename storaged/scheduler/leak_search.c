@@ -162,7 +162,7 @@ leak_search_step(struct leak_search *search)
 		return 0;
 	if (search->is_complete && search->found.count > 0)
 		return search->sequence;
-	/* A standalone store is searched at once, and again when it is raised. */
+	/* A standalone store is searched at once, and again after a raise. */
 	if (!search->is_final && !search->may_have_leaks && !may_leak(search)) {
 		search->is_final = true;
 		search->is_complete = false;
