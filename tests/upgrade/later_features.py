@@ -3,6 +3,7 @@ field deadlines, functions, strings in chunks and size limits. A model in Python
 is the reference, because Debian's Redis lacks some of them.
 """
 
+import os
 import random
 import time
 from contextlib import closing
@@ -110,7 +111,8 @@ class LaterFeatures:
         if self.round == 1:
             for words in (CACHE, "allkeys-lru"), (QUOTA, "noeviction"):
                 done = kvctl(node, "limit", "set", str(words[0]),
-                             str(LIMIT_BYTES), words[1])
+                             str(LIMIT_BYTES), words[1],
+                             program=os.path.join(node.programs, "kvctl"))
                 self.test.assertEqual(done.returncode, 0, done.stderr)
         with connect(node, QUOTA) as client:
             node.wait_for(lambda: str(write(client)) == OOM)

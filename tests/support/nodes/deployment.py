@@ -18,7 +18,7 @@ from support.clients.resp_client import RespClient, RespError
 from support.nodes.authority import Authority
 from support.nodes.cluster_nodes import SETTINGS, Cluster
 from support.nodes.kvctl import kvctl, kvctl_text
-from support.nodes.node import PATIENCE, Node
+from support.nodes.node import PATIENCE, PROGRAMS, Node
 from support.nodes.node_clock import detecting_silence
 from support.nodes.ports import free_port
 from support.polling import poll_until
@@ -226,7 +226,8 @@ class Deployment:
 
     def init(self) -> None:
         self.kvctl_text("shard", "init",
-                        *(shard.endpoint() for shard in self.shards[1:]))
+                        *(shard.endpoint() for shard in self.shards[1:]),
+                        program=(self.programs or PROGRAMS) + "/kvctl")
 
     def kvctl_options(self) -> list[str]:
         """Returns kvctl's options for the login and for TLS."""
