@@ -1,4 +1,4 @@
-#include <string.h>
+#include <stdio.h>
 
 #include "common/base/check.h"
 #include "common/base/version.h"
@@ -93,7 +93,7 @@ seed_bodies(void)
 	body.end = body.start + hello_required_size(&hello);
 	seed_write("node_bodies", buffer_slice(&body));
 	buffer_clear(&body, SIZE_MAX);
-	strcpy(hello.software, KVSTORE_VERSION);
+	snprintf(hello.software, sizeof(hello.software), KVSTORE_VERSION);
 	hello.certificate_end_s = 1924992000;
 	hello_encode(&hello, &body);
 	seed_write("node_bodies", buffer_slice(&body));

@@ -1,3 +1,4 @@
+#include <stdio.h>
 #include <string.h>
 
 #include "common/base/version.h"
@@ -146,7 +147,7 @@ a_release_that_is_too_old_is_read_up_to_the_names(void)
 	struct hello out;
 	struct error err;
 
-	strcpy(hello.software, "0.6.0");
+	snprintf(hello.software, sizeof(hello.software), "0.6.0");
 	hello_encode(&hello, &body);
 	body.end = body.start + hello_required_size(&hello) + 1;
 	ASSERT_OK(hello_decode(buffer_slice(&body), &out, &err), &err);
