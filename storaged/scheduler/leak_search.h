@@ -10,7 +10,7 @@
  * again. Whatever brings other tables into the store removes that file first.
  *
  * Failure  A search that cannot read the store ends with what it has found. It
- *          runs again at the next start, as does one that cannot record its end.
+ *          runs again at the next start, as it does if the file is missing.
  * Threads  The engine's thread; reading takes place on the side lane.
  */
 #ifndef STORAGED_SCHEDULER_LEAK_SEARCH_H
