@@ -42,31 +42,30 @@ include common/build.mk
 
 # Folders in layer order, lowest first: each may use those before it.
 MODULES := common/base common/revision common/executor common/log \
-    common/codec common/os common/store common/document \
-    common/types common/command common/shard \
-    common/lsm/record common/lsm/memtable common/lsm/table common/lsm/view common/move \
-    common/journal common/handover common/loop common/net common/metrics common/ipc common/pubsub common/feed common/quota \
-    common/health common/worker common/tls config supervisor storaged/apply storaged \
-    storaged/inspect storaged/backup storaged/archive storaged/service \
-    frontend frontend/write_client frontend/access frontend/core frontend/protocol frontend/client \
-    frontend/client/library frontend/status frontend/kvctl/s3 \
-    frontend/search/schema frontend/workers/exporter frontend/http \
-    frontend/binary frontend/redis/protocol frontend/search/transfer \
-    frontend/search/request \
-    frontend/redis/table frontend/redis/search frontend/redis frontend/redis/http \
-    frontend/redis/search/http frontend/workers/script/lua frontend/workers/script \
-    frontend/workers/saver frontend/workers/sharder \
-    frontend/search frontend/workers/indexer \
-    replicator/protocol replicator/addresses replicator/keys replicator/log replicator/bootstrap \
-    frontend/kvctl/migration frontend/kvctl packaging/redis replicator/transport \
+    common/codec common/os common/store common/handover common/loop common/net \
+    common/metrics common/ipc common/pubsub common/health common/worker \
+    common/tls common/engine/document common/engine/types \
+    common/engine/command common/engine/shard common/engine/lsm/record \
+    common/engine/apply common/engine/lsm/memtable common/engine/lsm/table \
+    common/engine/lsm/view common/engine/move common/engine/journal \
+    common/engine/feed common/engine/quota common/engine/reader \
+    common/protocols/workers common/protocols/binary common/protocols/commands \
+    common/protocols/access common/protocols/status common/protocols/resp \
+    common/protocols/rdb common/protocols/search common/client \
+    common/client/redis common/client/library config frontend/write_client \
+    frontend/core frontend/http frontend/binary frontend/redis \
+    frontend/http/bridge frontend storaged storaged/inspect storaged/backup \
+    storaged/archive storaged/service replicator/protocol replicator/addresses \
+    replicator/keys replicator/log replicator/bootstrap replicator/transport \
     replicator/core replicator/node replicator/audit replicator/writes \
-    replicator/apply replicator/reads replicator/pubsub replicator/snapshots replicator/repair \
-    replicator/membership replicator/upgrade replicator/service \
-    tests/support tests/support/apply tests/support/lua tests/support/memory \
-    tests/support/search \
-    tests/support/sink tests/support/ipc tests/support/loop \
-    tests/support/transport tests/linear \
-    tests/fuzz
+    replicator/apply replicator/reads replicator/pubsub replicator/snapshots \
+    replicator/repair replicator/membership replicator/upgrade \
+    replicator/service supervisor workers/exporter workers/script/lua \
+    workers/script workers/saver workers/sharder workers/indexer/search \
+    workers/indexer workers/launcher kvctl/backup/s3 kvctl tests/support \
+    tests/support/apply tests/support/lua tests/support/memory \
+    tests/support/search tests/support/sink tests/support/ipc \
+    tests/support/loop tests/support/transport tests/linear tests/fuzz
 include $(addsuffix /module.mk,$(MODULES))
 include systemd/module.mk
 include packaging/module.mk

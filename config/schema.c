@@ -7,7 +7,7 @@
 
 #include "common/base/check.h"
 #include "common/base/nearest.h"
-#include "common/quota/size_limit.h"
+#include "common/engine/quota/size_limit.h"
 #include "config/value.h"
 
 static const struct schema_key keys[CONFIG_KEY_COUNT] = {

@@ -1,13 +1,13 @@
 /*
  * size_limits - the configured size limits of databases, in the form that
- * `storaged` takes (common/quota/size_limit.h).
+ * `storaged` takes (common/engine/quota/size_limit.h).
  */
 #ifndef CONFIG_SIZE_LIMITS_H
 #define CONFIG_SIZE_LIMITS_H
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
-#include "common/quota/size_limit.h"
+#include "common/engine/quota/size_limit.h"
 
 struct config;
 

@@ -18,8 +18,8 @@
 
 #include "frontend/core/front_port.h"
 #include "frontend/http/http_protocol.h"
-#include "frontend/redis/http/bridged_routes.h"
-#include "frontend/redis/search/http/search_routes.h"
+#include "frontend/http/bridge/bridged_routes.h"
+#include "frontend/http/bridge/search_routes.h"
 #include "frontend/tcp_role.h"
 
 int

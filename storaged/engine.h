@@ -3,8 +3,8 @@
  *
  * A durable, ordered map with expiry: batches of commands go in, each is
  * journaled, applied, synced and published, and its reply comes out. Readers
- * (common/lsm/view) see what is published, in this process or another. What
- * happens to a batch on its way is told in storaged/README.md.
+ * (common/engine/lsm/view) see what is published, in this process or another.
+ * What happens to a batch on its way is told in storaged/README.md.
  *
  * Durability  engine_write() returns replies only for what is on disk (sync
  *             mode always), so that a crash at any point loses none of it.

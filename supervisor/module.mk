@@ -2,9 +2,8 @@ $(call library,supervisor,\
     banner.c runtime_watch.c startup.c status_file.c supervisor.c timers.c \
     control/control_socket.c control/requests.c \
     node/answer.c node/attempt.c node/changes.c node/exec_handover.c \
-    node/file_reports.c \
-    node/node.c node/reexec.c node/release_change.c node/reload.c \
-    node/reload_outcome.c \
+    node/file_reports.c node/node.c node/reexec.c node/release_change.c \
+    node/reload.c node/reload_outcome.c \
     output/log_relay.c output/notify.c \
     plan/configuration.c plan/file_copies.c plan/named_files.c plan/plan.c \
     plan/plan_addresses.c plan/roles.c \
@@ -13,10 +12,11 @@ $(call library,supervisor,\
     workers/child.c workers/count_request.c workers/handover.c \
     workers/live_settings.c workers/programs.c workers/restart_policy.c \
     workers/spawn.c workers/stop_notice.c,\
-    common/base common/log common/codec common/os common/store common/handover \
-    common/metrics common/ipc common/worker common/tls config,)
+    common/ipc common/tls common/engine/feed config,)
+$(call unit_tests,supervisor,\
+    plan/test_plan \
+    resources/test_directories resources/test_listen \
+    resources/test_socket_file \
+    workers/test_restart_policy)
 $(call program,server,supervisor,main.c,supervisor common/revision\
     replicator/upgrade)
-$(call unit_tests,supervisor,\
-    plan/test_plan resources/test_directories resources/test_listen \
-    resources/test_socket_file workers/test_restart_policy)

@@ -11,10 +11,13 @@ INSTALL_CONFIG := $(DESTDIR)$(SYSCONFDIR)/kvstore/kvstore.yaml
 PLACES := s,@PREFIX@,$(PREFIX),g;s,@SYSCONFDIR@,$(SYSCONFDIR),g
 # In the folders in which they refer to each other.
 DOCUMENTS := README.md LICENSE $(wildcard docs/*.md docs/*/*.md docs/*/*.png) \
-    storaged/FORMAT.md supervisor/FORMAT.md common/command/FORMAT.md \
-    common/command/TIME.md replicator/FORMAT.md replicator/PROTOCOL.md \
-    frontend/binary/PROTOCOL.md frontend/kvctl/bucket/FORMAT.md \
-    frontend/kvctl/s3/FORMAT.md
+    storaged/FORMAT.md supervisor/FORMAT.md common/engine/command/FORMAT.md \
+    common/engine/command/TIME.md replicator/FORMAT.md replicator/PROTOCOL.md \
+    frontend/binary/PROTOCOL.md kvctl/backup/bucket/FORMAT.md \
+    kvctl/backup/s3/FORMAT.md
+# The installed documents keep their paths when their sources move.
+DOCUMENT_PATHS := s,common/engine/command/,common/command/,g;\
+    s,kvctl/backup/\(bucket\|s3\)/,frontend/kvctl/\1/,g
 
 install: build #! install programs and units (DESTDIR, PREFIX=/usr)
 	@$(MAKE) --no-print-directory install-built
@@ -58,9 +61,11 @@ install-built: install-library $$(MANUAL_PROGRAMS)
 	@$(BUILD)/bin/kvctl completion fish \
 	    >$(INSTALL_SHARE)/fish/vendor_completions.d/kvctl.fish
 	@for document in $(DOCUMENTS); do \
-	    install -D -m 644 $$document $(INSTALL_DOC)/$$document; \
+	    copy=$(INSTALL_DOC)/$$(echo $$document | sed '$(DOCUMENT_PATHS)'); \
+	    install -D -m 644 $$document $$copy && \
+	    sed -i '$(DOCUMENT_PATHS)' $$copy || exit; \
 	done
-	@install -m 644 frontend/workers/exporter/alerts.yaml \
+	@install -m 644 workers/exporter/alerts.yaml \
 	    $(INSTALL_DOC)/frontend-exporter-alerts.yaml
-	@install -m 644 frontend/workers/exporter/dashboard.json \
+	@install -m 644 workers/exporter/dashboard.json \
 	    $(INSTALL_DOC)/frontend-exporter-dashboard.json

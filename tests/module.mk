@@ -7,23 +7,23 @@ MOVE_SUPPORT := tests/support/move/move_world.c tests/support/move/move_contents
     tests/support/move/move_snapshots.c tests/support/move/move_writes.c \
     tests/support/engine/manual_clock.c \
     tests/support/engine/store_folders.c
-$(call test_program,model/test_move_model,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
-$(call test_program,model/test_move_rules,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
-$(call test_program,model/test_move_driver,storaged/inspect common/feed common/move tests/support/apply,$(MOVE_SUPPORT))
-$(call test_program,model/test_move_collector,storaged frontend/core common/move tests/support/apply,$(MOVE_SUPPORT))
-$(call test_program,model/test_move_types,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
-$(call test_program,model/test_move_pieces,storaged common/move tests/support/apply,$(MOVE_SUPPORT))
-$(call test_program,model/test_large_values,storaged/apply tests/support/apply,)
-$(call test_program,model/test_large_ordered,storaged/apply tests/support/apply,)
-$(call test_program,model/test_feed_copy,storaged common/feed,$(ENGINE_SUPPORT))
+$(call test_program,model/test_move_model,storaged common/engine/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_move_rules,storaged common/engine/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_move_driver,storaged/inspect common/engine/feed common/engine/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_move_collector,storaged frontend/core common/engine/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_move_types,storaged common/engine/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_move_pieces,storaged common/engine/move tests/support/apply,$(MOVE_SUPPORT))
+$(call test_program,model/test_large_values,common/engine/apply tests/support/apply,)
+$(call test_program,model/test_large_ordered,common/engine/apply tests/support/apply,)
+$(call test_program,model/test_feed_copy,storaged common/engine/feed,$(ENGINE_SUPPORT))
 $(call test_program,model/test_flush_on_full_disk,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_table_damage,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_repair,storaged/inspect,$(ENGINE_SUPPORT))
 $(call test_program,model/test_inspect,storaged/inspect,$(ENGINE_SUPPORT))
-$(call test_program,model/test_engine_shard,storaged/inspect frontend/kvctl,$(ENGINE_SUPPORT))
-$(call test_program,model/test_restore_plan,frontend/kvctl,\
+$(call test_program,model/test_engine_shard,storaged/inspect kvctl,$(ENGINE_SUPPORT))
+$(call test_program,model/test_restore_plan,kvctl,\
     tests/support/restore/past.c tests/support/restore/past_survey.c)
-$(call test_program,model/test_engine_opaque,storaged/inspect common/feed,$(ENGINE_SUPPORT))
+$(call test_program,model/test_engine_opaque,storaged/inspect common/engine/feed,$(ENGINE_SUPPORT))
 $(call test_program,model/test_engine_checkpoint,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_rewound,storaged,$(ENGINE_SUPPORT))
 $(call test_program,model/test_engine_reclaim,storaged,$(ENGINE_SUPPORT))
@@ -80,10 +80,10 @@ $(call test_program,component/test_hung_nodes,replicator/node \
 WRITING_CLUSTER := $(REPLICA_PROCESSES) tests/support/cluster/writing_client.c \
     tests/support/cluster/writing_cluster.c
 $(call test_program,component/test_cluster_writes,common/ipc common/worker \
-    common/lsm/view tests/support/ipc tests/support/transport,\
+    common/engine/lsm/view tests/support/ipc tests/support/transport,\
     $(WRITING_CLUSTER))
 $(call test_program,component/test_catch_up,common/ipc common/worker \
-    common/lsm/view tests/support/ipc tests/support/transport,\
+    common/engine/lsm/view tests/support/ipc tests/support/transport,\
     $(WRITING_CLUSTER) tests/support/cluster/slow_link.c)
 $(call mortal_worker,storaged,storaged/service)
 $(call mortal_worker,replicator,replicator/service)
@@ -95,22 +95,21 @@ TEST_PROGRAMS += $(FATAL)/storaged $(FATAL)/kvctl
 $(FATAL)/storaged $(FATAL)/kvctl: LDFLAGS += -Wl,--wrap=apply_batch
 $(eval $(call link_rule,$(FATAL)/storaged,$(BUILD)/storaged/service/main.o\
     $(FATAL_KEYS),storaged/service))
-$(eval $(call link_rule,$(FATAL)/kvctl,$(BUILD)/frontend/kvctl/main.o\
-    $(FATAL_KEYS),frontend/kvctl))
+$(eval $(call link_rule,$(FATAL)/kvctl,$(BUILD)/kvctl/main.o\
+    $(FATAL_KEYS),kvctl))
 
 # A frontend that routes nothing: tests/support/nodes/unrouted.py.
 UNROUTED := $(BUILD)/tests/support/unrouted/frontend
 TEST_PROGRAMS += $(UNROUTED)
 $(UNROUTED): LDFLAGS += -Wl,--wrap=routing_check
 $(eval $(call link_rule,$(UNROUTED),$(addprefix $(BUILD)/,frontend/main.o\
-    frontend/tcp_role.o tests/support/nodes/unrouted.o),frontend/core\
-    frontend/http frontend/binary frontend/redis frontend/redis/http\
-    frontend/redis/search/http))
+    frontend/tcp_role.o tests/support/nodes/unrouted.o),\
+    frontend/binary frontend/http/bridge))
 $(call test_program,component/test_crash_in_file_calls,common/ipc common/worker \
-    common/lsm/view tests/support/ipc tests/support/transport,\
+    common/engine/lsm/view tests/support/ipc tests/support/transport,\
     $(WRITING_CLUSTER) tests/support/disk/last_call.c)
 $(call test_program,component/test_cluster_reads,common/worker common/ipc \
-    frontend/client tests/support,$(REPLICA_PROCESSES))
+    common/client tests/support,$(REPLICA_PROCESSES))
 
 $(call test_program,torture/ext4_cuts,storaged)
 
@@ -127,8 +126,9 @@ $(call test_program,component/test_privileges,common/worker common/os \
     tests/support,)
 
 # Starts a worker, so it stands among what is tested with processes.
-$(call test_program,component/test_replica_store,common/ipc common/worker \
-    common/lsm/view tests/support/apply tests/support/ipc,\
+$(call test_program,component/test_replica_store,common/worker \
+    common/engine/lsm/view tests/support/apply tests/support/ipc \
+    common/protocols/workers,\
     tests/support/engine/store_folders.c tests/support/nodes/worker_process.c)
 
 $(call test_program,component/test_plain_nng,common/worker tests/support/ipc,\
@@ -138,7 +138,7 @@ $(call test_program,component/test_plain_nng,common/worker tests/support/ipc,\
 $(call test_program,support/nodes/fake_worker,common/worker common/os,)
 
 # Nor this: the libraries of scripts, for tests/system/scripts/test_redis_lua.
-$(call test_program,support/lua/lua_chunks,frontend/workers/script/lua,)
+$(call test_program,support/lua/lua_chunks,workers/script/lua,)
 
 # Nor this: it gives a stopped node compressed tables, or old ones.
 $(call test_program,support/formats/rewrite_tables,storaged,)
@@ -147,7 +147,7 @@ $(call test_program,support/formats/rewrite_tables,storaged,)
 $(call test_program,support/formats/add_tiny_tables,storaged,)
 
 # Nor this: it writes an opaque value to a running node.
-$(call test_program,support/formats/put_opaque,common/command tests/support/ipc,)
+$(call test_program,support/formats/put_opaque,common/engine/command tests/support/ipc,)
 
 # Nor this: it prints the settings and metrics for `make docs`.
 $(call test_program,support/docs/print_tables,config common/metrics,)

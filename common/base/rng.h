@@ -1,7 +1,7 @@
 /*
  * rng - seeded pseudo-random numbers (splitmix64), for tests, and for what a
  * command takes at random: all replicas have to take the same, for ever, so
- * these numbers are part of the log's format (common/types/FORMAT.md).
+ * these numbers are part of the log's format (common/engine/types/FORMAT.md).
  *
  * Not for secrets and not for identities: those come from the operating
  * system (common/os/random).

@@ -1,6 +1,6 @@
 /*
  * space_room - what a disk still has for the writes that pass its limits
- * (common/command/growth.h).
+ * (common/engine/command/growth.h).
  */
 #ifndef COMMON_BASE_SPACE_ROOM_H
 #define COMMON_BASE_SPACE_ROOM_H

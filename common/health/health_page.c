@@ -6,7 +6,7 @@
 #include "common/base/mem.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
-#include "common/quota/shared_file.h"
+#include "common/os/shared_file.h"
 
 struct health_page {
 	struct shared_file file;

@@ -1,4 +1,5 @@
-$(call library,common/health,health_page.c health_survey.c health_window.c,\
-    common/base common/os common/quota,)
-$(call unit_tests,common/health,test_health_page test_health_survey \
-    test_health_window)
+$(call library,common/health,\
+    health_page.c health_survey.c health_window.c,\
+    common/os,)
+$(call unit_tests,common/health,\
+    test_health_page test_health_survey test_health_window)

@@ -5,7 +5,7 @@
 #include "common/base/buffer.h"
 #include "common/store/store_layout.h"
 
-/* frontend/workers/indexer/index_report.h describes them. */
+/* workers/indexer/index_report.h describes them. */
 #define INDEX_STATUS_LIST STORE_INDEX "/list.json"
 #define INDEX_STATUS_SUMMARY STORE_INDEX "/summary.json"
 #define INDEX_STATUS_METRICS STORE_INDEX "/metrics"

@@ -1,7 +1,7 @@
 /*
  * launcher - what the frontends know of the redis-server of the image
  * kvstore:redis, which starts the node and leaves a companion process.
- * packaging/redis/FORMAT.md describes the requests.
+ * workers/launcher/FORMAT.md describes the requests.
  */
 #ifndef COMMON_IPC_LAUNCHER_H
 #define COMMON_IPC_LAUNCHER_H

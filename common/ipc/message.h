@@ -16,7 +16,7 @@
 
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "common/command/limits.h"
+#include "common/base/limits.h"
 
 #define IPC_VERSION 1
 #define IPC_HEADER_BYTES 16

@@ -1,6 +1,6 @@
 /*
  * start_gate - keeps a shard's node from serving keys between its start and the
- * sharder's check that it still owns them (frontend/workers/sharder/README.md).
+ * sharder's check that it still owns them (workers/sharder/README.md).
  *
  * The gate is the file `start-gate` in the runtime directory, with one byte:
  * '0' while it is closed, and then '1'. Without the file it is open. A new

@@ -25,7 +25,7 @@
 #define STORE_CREATED_0_7_NAME "created-by-0.7"
 #define STORE_CREATED_0_8_NAME "created-by-0.8"
 #define STORE_NO_LEAKS_NAME "no-leaks" /* storaged/scheduler/leak_search.h */
-#define STORE_EXPORTED_NAME "exported" /* packaging/redis/FORMAT.md */
+#define STORE_EXPORTED_NAME "exported" /* workers/launcher/FORMAT.md */
 #define REPLICA_FILE_NAME "replica" /* of a node that may be in a cluster */
 /* If this file exists, the node is turned into a one-node cluster. */
 #define STORE_BOOTSTRAP_NAME "founding"

@@ -3,17 +3,17 @@
 #include <stdio.h>
 
 #include "common/base/text.h"
-#include "common/command/command.h"
-#include "common/command/key_space.h"
-#include "common/command/system_keys.h"
-#include "frontend/access/rights.h"
+#include "common/engine/command/command.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/command/system_keys.h"
+#include "common/protocols/access/rights.h"
 #include "frontend/binary/frame_call.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/refusals.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_reply.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_reply.h"
+#include "common/protocols/binary/frame_request.h"
 
 static enum answer
 refuse(

@@ -1,6 +1,6 @@
 /*
  * frame_access - authenticates clients of the binary protocol, and authorizes
- * their requests (frontend/access/rights.h).
+ * their requests (common/protocols/access/rights.h).
  */
 #ifndef FRONTEND_BINARY_FRAME_ACCESS_H
 #define FRONTEND_BINARY_FRAME_ACCESS_H

@@ -2,12 +2,12 @@
 
 #include "common/base/mem.h"
 #include "common/codec/append.h"
-#include "common/ipc/backup_request.h"
+#include "common/protocols/workers/backup_request.h"
 #include "common/ipc/ipc_client.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/session.h"
-#include "frontend/protocol/frame_reply.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/protocols/binary/frame_reply.h"
+#include "common/protocols/binary/frame_request.h"
 
 /* Of one worker. Each takes a connection to the sink, and a reply's memory. */
 #define REQUESTS_MAX 4

@@ -1,8 +1,8 @@
 /*
  * frame_call - what each operation of the binary protocol does here.
  *
- * Requests come decoded from frontend/protocol; what a call is, tcp_call.h
- * says. PROTOCOL.md specifies the replies.
+ * Requests come decoded from common/protocols/binary; what a call is,
+ * tcp_call.h says. PROTOCOL.md specifies the replies.
  *
  * Failure    Whatever goes wrong becomes a reply that says so.
  * Ownership  A call borrows everything; what it needs later it copies.
@@ -15,9 +15,9 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
-#include "frontend/access/rights.h"
+#include "common/protocols/access/rights.h"
 #include "frontend/core/call/tcp_call.h"
-#include "frontend/protocol/frame.h"
+#include "common/protocols/binary/frame.h"
 
 struct batch_builder;
 struct command;

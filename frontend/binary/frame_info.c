@@ -3,17 +3,17 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "common/command/limits.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/quota/usage_page.h"
+#include "common/base/limits.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/quota/usage_page.h"
 #include "common/worker/settings.h"
 #include "frontend/binary/frame_figures.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/import_room.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_reply.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_reply.h"
+#include "common/protocols/binary/frame_request.h"
 
 static void
 add_number(struct frame_reply_list *list, const char *name, uint64_t value)

@@ -1,12 +1,12 @@
 #include "frontend/binary/frame_jump.h"
 
 #include "common/base/arithmetic.h"
-#include "common/command/batch.h"
-#include "common/command/features.h"
-#include "common/command/sequence_jump.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/features.h"
+#include "common/engine/command/sequence_jump.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/clock.h"
-#include "common/shard/move_step.h"
+#include "common/engine/shard/move_step.h"
 
 static bool
 can_jump(const struct view_reader *reader)

@@ -1,6 +1,6 @@
 /*
  * frame_jump - raises the sequence of a shard that takes over slots, so that
- * the tags of their keys rise (common/move/README.md, R16).
+ * the tags of their keys rise (common/engine/move/README.md, R16).
  *
  * Threads  The loop's.
  */

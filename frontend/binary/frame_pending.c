@@ -4,12 +4,12 @@
 
 #include "common/base/attributes.h"
 #include "common/base/check.h"
-#include "common/command/key_space.h"
-#include "common/command/reply.h"
-#include "common/types/elements.h"
-#include "frontend/core/store/value_view.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_reply.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/command/reply.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/reader/value_view.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_reply.h"
 
 enum frame_status
 frame_pending_status(enum status status)

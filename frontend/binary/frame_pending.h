@@ -9,7 +9,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
-#include "frontend/protocol/frame.h"
+#include "common/protocols/binary/frame.h"
 
 struct reply_cursor;
 struct reply_group;

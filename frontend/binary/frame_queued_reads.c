@@ -3,13 +3,13 @@
 #include <string.h>
 
 #include "common/base/text.h"
-#include "common/command/key_space.h"
+#include "common/engine/command/key_space.h"
 #include "frontend/binary/frame_access.h"
 #include "frontend/binary/frame_call.h"
 #include "frontend/core/call/tcp_shared.h"
 #include "frontend/core/store/entity_tags.h"
-#include "frontend/protocol/frame.h"
-#include "frontend/protocol/frame_format.h"
+#include "common/protocols/binary/frame.h"
+#include "common/protocols/binary/frame_format.h"
 
 bool
 frame_queued_is_eligible(const struct frame_request *request)

@@ -5,9 +5,9 @@
 #ifndef FRONTEND_BINARY_FRAME_QUEUED_READS_H
 #define FRONTEND_BINARY_FRAME_QUEUED_READS_H
 
-#include "frontend/access/rights.h"
+#include "common/protocols/access/rights.h"
 #include "frontend/core/session/queued_reads.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/protocols/binary/frame_request.h"
 
 /* Precedes the frame. A reload or a login may change both before the run. */
 struct frame_queued_header {

@@ -8,9 +8,9 @@
 #include "frontend/core/session/session.h"
 #include "frontend/core/worker/front_shard.h"
 #include "frontend/core/worker/tally.h"
-#include "frontend/protocol/frame_reply.h"
-#include "frontend/protocol/frame_request.h"
-#include "frontend/protocol/frame_slots.h"
+#include "common/protocols/binary/frame_reply.h"
+#include "common/protocols/binary/frame_request.h"
+#include "common/protocols/binary/frame_slots.h"
 
 static void
 add_address(struct buffer *list, struct slice address)

@@ -2,17 +2,17 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
-#include "frontend/access/rights.h"
+#include "common/protocols/access/rights.h"
 #include "frontend/binary/frame_call.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/reply_source.h"
 #include "frontend/core/session/session.h"
-#include "frontend/core/store/tcp_reader.h"
-#include "frontend/core/store/value_chunks.h"
-#include "frontend/protocol/frame_export.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_reply.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/engine/reader/tcp_reader.h"
+#include "common/engine/reader/value_chunks.h"
+#include "common/protocols/binary/frame_export.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_reply.h"
+#include "common/protocols/binary/frame_request.h"
 
 #define PAGE_ENTRIES_MIN 16u
 #define PAGE_ENTRIES_MAX 4096u

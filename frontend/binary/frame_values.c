@@ -1,9 +1,9 @@
 #include "frontend/binary/frame_values.h"
 
-#include "common/types/elements.h"
-#include "common/types/opaque.h"
-#include "common/types/value_module.h"
-#include "frontend/protocol/frame_format.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/opaque.h"
+#include "common/engine/types/value_module.h"
+#include "common/protocols/binary/frame_format.h"
 
 static enum status
 check_opaque(const struct frame_request *put, struct error *err)

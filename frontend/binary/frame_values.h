@@ -2,7 +2,7 @@
 #ifndef FRONTEND_BINARY_FRAME_VALUES_H
 #define FRONTEND_BINARY_FRAME_VALUES_H
 
-#include "frontend/protocol/frame_request.h"
+#include "common/protocols/binary/frame_request.h"
 
 /* INVALID explains the fault. In a batch, *index advances to its command. */
 enum status frame_values_check(const struct frame_request *request,

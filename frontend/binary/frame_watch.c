@@ -2,14 +2,14 @@
 
 #include "common/base/mem.h"
 #include "common/handover/state_coder.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/watch/watch.h"
-#include "frontend/protocol/frame_event.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_reply.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/protocols/binary/frame_event.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_reply.h"
+#include "common/protocols/binary/frame_request.h"
 
 /* A frame ends with the event that passes one of these. */
 #define FRAME_EVENTS_MAX 1000u

@@ -1,6 +1,6 @@
 /*
  * bridge_port - the socket NAME.bridge of a TCP worker, on which the HTTP
- * workers send their clients' commands (frontend/redis/http/README.md).
+ * workers send their clients' commands (frontend/http/bridge/README.md).
  *
  * In an upgrade all frontends stop together, and no successor runs yet. The
  * socket then stays open until the HTTP workers have exited, so that they can

@@ -4,7 +4,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/net/stream.h"
 #include "common/tls/tls.h"
 #include "common/tls/tls_port.h"

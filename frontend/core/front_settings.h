@@ -8,7 +8,7 @@
 #define FRONTEND_CORE_FRONT_SETTINGS_H
 
 #include "common/base/status.h"
-#include "frontend/protocol/consistency.h"
+#include "common/protocols/binary/consistency.h"
 
 struct front;
 struct net_options;

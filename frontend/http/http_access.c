@@ -2,18 +2,18 @@
 
 #include "common/base/text.h"
 #include "common/base/word.h"
-#include "common/command/command.h"
-#include "frontend/access/rights.h"
+#include "common/engine/command/command.h"
+#include "common/protocols/access/rights.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/refusals.h"
 #include "frontend/core/session/session.h"
 #include "frontend/http/http_browse.h"
 #include "frontend/http/http_call.h"
-#include "frontend/http/http_credentials.h"
-#include "frontend/http/http_edit.h"
-#include "frontend/http/http_list.h"
-#include "frontend/http/http_sweep.h"
-#include "frontend/http/http_watch.h"
+#include "frontend/http/message/http_credentials.h"
+#include "frontend/http/writes/http_edit.h"
+#include "frontend/http/reads/http_list.h"
+#include "frontend/http/writes/http_sweep.h"
+#include "frontend/http/reads/http_watch.h"
 
 static enum answer
 fail(struct http_problem *problem, const struct error *err)

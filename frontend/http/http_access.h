@@ -1,6 +1,6 @@
 /*
  * http_access - authenticates a request by its Authorization header, and
- * authorizes it (frontend/access/rights.h).
+ * authorizes it (common/protocols/access/rights.h).
  *
  * Each request is authenticated separately, because proxies send the requests
  * of many users on one connection. Routes that expose no data are public.

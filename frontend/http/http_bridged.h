@@ -1,6 +1,6 @@
 /*
  * http_bridged - the routes that run as Redis commands in a TCP worker. The
- * program sets their handlers, which are in frontend/redis/http.
+ * program sets their handlers, which are in frontend/http/bridge.
  */
 #ifndef FRONTEND_HTTP_HTTP_BRIDGED_H
 #define FRONTEND_HTTP_HTTP_BRIDGED_H

@@ -3,16 +3,16 @@
 #include <inttypes.h>
 
 #include "common/base/mem.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/shard/slot.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/shard/slot.h"
 #include "frontend/core/store/element_walk.h"
 #include "frontend/http/http_call.h"
-#include "frontend/http/http_elements.h"
-#include "frontend/http/http_groups.h"
-#include "frontend/http/http_index_routes.h"
-#include "frontend/http/http_page.h"
-#include "frontend/http/http_search.h"
-#include "frontend/http/http_shards.h"
+#include "frontend/http/reads/http_elements.h"
+#include "frontend/http/reads/http_groups.h"
+#include "frontend/http/reads/http_index_routes.h"
+#include "frontend/http/message/http_page.h"
+#include "frontend/http/reads/http_search.h"
+#include "frontend/http/reads/http_shards.h"
 
 struct http_browse {
 	struct http_page_query query;

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 
 #include "common/base/slice.h"
-#include "frontend/access/rights.h"
+#include "common/protocols/access/rights.h"
 #include "frontend/core/worker/request.h"
 
 struct http_browse;
@@ -27,7 +27,7 @@ bool http_browse_find(struct http_call *call, struct request *request);
 enum access http_browse_check(const struct http_browse *browse,
     const struct user *user, struct slice *object);
 
-/* Returns the slot of the call's keys (common/shard/slot.h). */
+/* Returns the slot of the call's keys (common/engine/shard/slot.h). */
 int http_browse_slot(const struct http_call *call);
 
 /* As http_call_run(). */

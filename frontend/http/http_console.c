@@ -1,7 +1,7 @@
 #include "frontend/http/http_console.h"
 
-#include "frontend/http/http_problem.h"
-#include "frontend/http/http_reply.h"
+#include "frontend/http/message/http_problem.h"
+#include "frontend/http/message/http_reply.h"
 #include "frontend/http/web_file.h"
 
 #define WEB "frontend/http/web/"

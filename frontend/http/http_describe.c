@@ -2,7 +2,7 @@
 
 #include "frontend/core/trace/trace_words.h"
 #include "frontend/http/http_call.h"
-#include "frontend/http/http_edit.h"
+#include "frontend/http/writes/http_edit.h"
 
 bool
 http_describe_call(const struct http_call *call, struct trace_words *words)

@@ -1,15 +1,15 @@
 #include "frontend/http/http_route.h"
 
-#include "common/lsm/view/view_reader.h"
-#include "common/shard/slot_table.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/shard/slot_table.h"
 #include "frontend/core/session/routing.h"
 #include "frontend/core/session/session.h"
 #include "frontend/http/http_browse.h"
 #include "frontend/http/http_call.h"
-#include "frontend/http/http_edit.h"
-#include "frontend/http/http_list.h"
-#include "frontend/http/http_sweep.h"
-#include "frontend/http/http_watch.h"
+#include "frontend/http/writes/http_edit.h"
+#include "frontend/http/reads/http_list.h"
+#include "frontend/http/writes/http_sweep.h"
+#include "frontend/http/reads/http_watch.h"
 
 static int
 find_batch_slot(const struct http_batch *batch)

@@ -6,7 +6,7 @@
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/handover/state_coder.h"
-#include "frontend/access/rights.h"
+#include "common/protocols/access/rights.h"
 #include "frontend/core/bus.h"
 #include "frontend/core/session/session.h"
 #include "frontend/http/http_call.h"

@@ -1,17 +1,26 @@
-$(call library,frontend/http,http_access.c http_assembler.c http_batch.c http_call.c http_call_find.c\
-    http_browse.c http_elements.c http_groups.c http_page.c http_search.c http_sizes.c\
-    http_chunks.c http_replay.c http_conditions.c http_credentials.c\
-    http_consistency.c http_console.c http_date.c http_describe.c http_edit.c http_edit_body.c\
-    http_hosts.c http_json.c http_list.c http_pending.c http_problem.c http_protocol.c http_put.c http_reply.c\
-    http_request.c http_redirect.c http_route.c http_shards.c http_sweep.c http_target.c http_trace.c http_ttl.c http_value.c http_watch.c openapi.c\
-    http_collection.c http_route_table.c http_staged.c http_write_body.c,\
-    common/base common/codec common/os common/command common/shard common/lsm/record\
-    common/lsm/view common/metrics common/loop common/net frontend/write_client\
-    frontend/access frontend/core frontend/protocol,-lhttp_parser -ljansson)
-$(call unit_tests,frontend/http,test_http_assembler test_http_batch\
-    test_http_chunks test_http_conditions test_http_consistency test_http_hosts\
-    test_http_put test_http_reply\
-    test_http_target)
+$(call library,frontend/http,\
+    http_access.c http_browse.c http_call.c http_call_find.c http_console.c \
+    http_describe.c http_protocol.c http_route.c http_trace.c openapi.c \
+    message/http_assembler.c message/http_chunks.c message/http_conditions.c \
+    message/http_consistency.c message/http_credentials.c message/http_date.c \
+    message/http_hosts.c message/http_page.c message/http_problem.c \
+    message/http_redirect.c message/http_replay.c message/http_reply.c \
+    message/http_request.c message/http_route_table.c message/http_target.c \
+    message/http_ttl.c \
+    reads/http_elements.c reads/http_groups.c reads/http_list.c \
+    reads/http_search.c reads/http_shards.c reads/http_sizes.c \
+    reads/http_watch.c \
+    writes/http_batch.c writes/http_collection.c writes/http_edit.c \
+    writes/http_edit_body.c writes/http_json.c writes/http_pending.c \
+    writes/http_put.c writes/http_staged.c writes/http_sweep.c \
+    writes/http_value.c writes/http_write_body.c,\
+    frontend/core,\
+    -lhttp_parser -ljansson)
+$(call unit_tests,frontend/http,\
+    message/test_http_assembler message/test_http_chunks \
+    message/test_http_conditions message/test_http_consistency \
+    message/test_http_hosts message/test_http_reply message/test_http_target \
+    writes/test_http_batch writes/test_http_put)
 
 # The files of the console are part of it.
 $(BUILD)/frontend/http/http_console.o: $(wildcard frontend/http/web/*)

@@ -1,10 +1,10 @@
 #include "frontend/redis/reply_estimate.h"
 
-#include "common/command/limits.h"
-#include "frontend/core/store/tcp_store.h"
-#include "frontend/core/store/value_view.h"
+#include "common/base/limits.h"
+#include "common/engine/reader/tcp_store.h"
+#include "common/engine/reader/value_view.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/commands/resp_transaction.h"
+#include "frontend/redis/commands/transactions/resp_transaction.h"
 
 /* For the lengths in a reply, and a score or an id as text. */
 #define ELEMENT_OVERHEAD_BYTES 48U

@@ -2,8 +2,8 @@
 
 #include "common/base/text.h"
 #include "frontend/core/session/session_limits.h"
-#include "frontend/redis/commands/resp_watch.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/commands/transactions/resp_watch.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
 static bool

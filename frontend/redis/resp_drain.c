@@ -5,7 +5,7 @@
 #include "frontend/core/session/write_quota.h"
 #include "frontend/redis/blocking/waiters.h"
 #include "frontend/redis/commands/resp_results.h"
-#include "frontend/redis/commands/resp_transaction.h"
+#include "frontend/redis/commands/transactions/resp_transaction.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_client.h"
 

@@ -1,7 +1,7 @@
 #include "frontend/redis/resp_pipeline.h"
 
-#include "frontend/redis/commands/multi_route.h"
-#include "frontend/redis/commands/resp_transaction.h"
+#include "frontend/redis/commands/transactions/multi_route.h"
+#include "frontend/redis/commands/transactions/resp_transaction.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/write_client/write_client.h"
 

@@ -5,8 +5,8 @@
 #include "frontend/core/session/prefix_delete.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/core/session/session_requests.h"
-#include "frontend/redis/commands/resp_prefix.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/commands/keys/resp_prefix.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_client.h"
 

@@ -1,12 +1,12 @@
 #include "frontend/redis/resp_preflight.h"
 
 #include "common/base/arena.h"
-#include "common/types/elements.h"
-#include "common/types/members.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/members.h"
 #include "frontend/redis/commands/message_size.h"
-#include "frontend/redis/commands/multi_route.h"
-#include "frontend/redis/commands/resp_bulk.h"
-#include "frontend/redis/commands/resp_transaction.h"
+#include "frontend/redis/commands/transactions/multi_route.h"
+#include "frontend/redis/commands/collections/resp_bulk.h"
+#include "frontend/redis/commands/transactions/resp_transaction.h"
 
 /* The most that the length of a name takes in a mutation. */
 #define NAME_LENGTH_BYTES_MAX 4u

@@ -1,6 +1,6 @@
 #include "frontend/redis/small_edits.h"
 
-#include "frontend/core/store/value_view.h"
+#include "common/engine/reader/value_view.h"
 
 /* Returns true if a command adds at most about its own size to its key. */
 static bool

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 
 struct tcp_store;
 

@@ -1,6 +1,10 @@
-$(call library,frontend/write_client,write_client.c write_admission.c write_share.c write_submit.c write_batch.c batch_numbers.c gather.c,common/base common/log\
-    common/os common/types common/command common/shard common/metrics common/loop common/ipc,)
-$(call unit_tests,frontend/write_client,test_write_batch test_batch_numbers test_gather\
-    test_write_submit,tests/support/sink)
-$(call unit_tests,frontend/write_client,test_write_client test_sibling,\
+$(call library,frontend/write_client,\
+    batch_numbers.c gather.c write_admission.c write_batch.c write_client.c \
+    write_share.c write_submit.c,\
+    common/metrics common/ipc common/engine/shard,)
+$(call unit_tests,frontend/write_client,\
+    test_batch_numbers test_gather test_write_batch test_write_submit,\
+    tests/support/sink)
+$(call unit_tests,frontend/write_client,\
+    test_sibling test_write_client,\
     tests/support/sink tests/support/loop)

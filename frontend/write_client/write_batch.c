@@ -2,8 +2,8 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/command/growth.h"
-#include "common/shard/slot.h"
+#include "common/engine/command/growth.h"
+#include "common/engine/shard/slot.h"
 #include "frontend/write_client/write_client.h"
 
 #define TOKENS_MIN 64

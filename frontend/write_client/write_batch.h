@@ -13,8 +13,8 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#include "common/command/batch.h"
-#include "common/command/reply.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/reply.h"
 
 struct write_result;
 

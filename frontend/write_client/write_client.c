@@ -7,7 +7,7 @@
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/command/limits.h"
+#include "common/base/limits.h"
 #include "common/ipc/ipc_client.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"

@@ -31,8 +31,8 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
-#include "common/command/command.h"
-#include "common/command/reply.h"
+#include "common/engine/command/command.h"
+#include "common/engine/command/reply.h"
 
 struct batch_builder;
 struct write_client;
@@ -52,7 +52,7 @@ struct write_result {
 	enum group_result worst; /* of all groups */
 	/*
 	 * If not: BUSY, NO_SPACE, TIMEOUT, UNAVAILABLE, INVALID, UNKNOWN, or
-	 * MOVED for a foreign key (common/shard/slot.h).
+	 * MOVED for a foreign key (common/engine/shard/slot.h).
 	 */
 	enum status status;
 	/*
@@ -76,7 +76,7 @@ struct write_client_options {
 	void (*on_room)(void *context);
 	/*
 	 * Returns true while disk space is short: then no write that adds
-	 * shares a batch with others (common/command/growth.h). Or NULL.
+	 * shares a batch with others (common/engine/command/growth.h). Or NULL.
 	 */
 	bool (*is_short)(void *context);
 	void *context;

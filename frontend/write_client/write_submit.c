@@ -1,6 +1,6 @@
 #include "frontend/write_client/write_submit.h"
 
-#include "common/command/system_keys.h"
+#include "common/engine/command/system_keys.h"
 
 enum status
 write_submit_draft(struct write_client *client, write_add_fn *add,

@@ -13,7 +13,7 @@
 #ifndef FRONTEND_WRITE_CLIENT_WRITE_SUBMIT_H
 #define FRONTEND_WRITE_CLIENT_WRITE_SUBMIT_H
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "frontend/write_client/write_client.h"
 
 /*

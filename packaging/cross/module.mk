@@ -57,7 +57,7 @@ EMULATED_TESTS := tests/matrix/test_matrix tests/component/test_redis_clients \
     scripts/test_redis_lua scripts/test_redis_scripts \
     integrations/test_image integrations/test_redis_image) \
     tests/unit/common/codec tests/unit/common/base/test_bitmap \
-    tests/unit/common/types/test_hyperloglog tests/unit/frontend/search
+    tests/unit/common/engine/types/test_hyperloglog tests/unit/workers/indexer/search
 QEMU := $(CROSS)/qemu
 CROSS_TESTS = $(shell ./tests/run.sh $(CROSS)/release --list \
     $(or $(TESTS),$(EMULATED_TESTS)))

@@ -38,7 +38,7 @@ applets='[ ash awk basename cat chmod chown cp cut date df dirname du echo env
 add_redis_programs() {
 	bin=$root/usr/local/bin
 	mkdir -p "$bin" "$root/bin" "$root/run/valkey"
-	copy_programs "$programs/../packaging/redis" "$bin" redis-server
+	copy_programs "$programs/../workers/launcher" "$bin" redis-server
 	ln -s redis-server "$bin/valkey-server"
 	install "$here"/../redis/bin/* "$sysroot/usr/bin/redis-cli" "$bin"
 	install "$sysroot/bin/busybox" "$root/bin"

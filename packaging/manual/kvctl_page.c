@@ -2,7 +2,7 @@
 #include <ctype.h>
 #include <stdio.h>
 
-#include "frontend/kvctl/cli/verbs.h"
+#include "kvctl/cli/verbs.h"
 #include "packaging/manual/roff.h"
 
 static void

@@ -1,2 +1,1 @@
-$(call library,replicator/addresses,address_file.c,common/base common/codec\
-    common/os config replicator/protocol,)
+$(call library,replicator/addresses,address_file.c,config replicator/protocol,)

@@ -1,8 +1,8 @@
 #include "replicator/apply/cluster_floor.h"
 
 #include "common/base/mem.h"
-#include "common/command/format_floor.h"
-#include "common/ipc/apply_message.h"
+#include "common/engine/command/format_floor.h"
+#include "common/protocols/workers/apply_message.h"
 #include "common/loop/loop.h"
 #include "common/os/random.h"
 #include "common/worker/worker.h"

@@ -1,6 +1,6 @@
 /*
  * cluster_floor - raises a cluster, new or old, to the floor
- * (common/command/format_floor.h) as soon as it has a leader.
+ * (common/engine/command/format_floor.h) as soon as it has a leader.
  *
  * The batches go to this node's own sink, like those of a frontend, so a leader
  * of the previous release can commit them. Meanwhile the sink holds the

@@ -1,8 +1,8 @@
 #include "replicator/apply/log_features.h"
 
-#include "common/command/bundle.h"
-#include "common/command/features.h"
-#include "common/command/format_floor.h"
+#include "common/engine/command/bundle.h"
+#include "common/engine/command/features.h"
+#include "common/engine/command/format_floor.h"
 #include "common/store/store_mark.h"
 #include "common/worker/later_features.h"
 #include "replicator/audit/audit_entry.h"

@@ -4,7 +4,7 @@
 
 #include "common/base/check.h"
 #include "common/codec/append.h"
-#include "common/command/limits.h"
+#include "common/base/limits.h"
 #include "replicator/log/log_entry.h"
 
 #define VERSION 1

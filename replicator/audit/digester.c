@@ -7,7 +7,7 @@
 #include "common/executor/executor.h"
 #include "common/loop/loop.h"
 #include "common/loop/loop_executor.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 
 #define CACHE_BYTES ((size_t)1 << 20)

@@ -1,8 +1,8 @@
 #include "replicator/audit/range_digest.h"
 
 #include "common/codec/integer.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
 
 /* In front of each entry, so that no two lists of entries are one of bytes. */
 #define HEAD_BYTES 24

@@ -7,7 +7,11 @@ LIBRAFT ?= build/libraft/lib/libraft.a
 endif
 # -l:libraft.a for machines that have none.
 LIBRAFT ?= -lraft
-$(call library,replicator/core,core.c core_followers.c core_lease.c\
-    core_receive.c core_send.c core_submit.c frame.c guard.c,common/base common/codec replicator/log,$(LIBRAFT))
-$(call unit_tests,replicator/core,test_configuration test_consensus test_frame\
-    test_guard test_lease test_flow_control)
+$(call library,replicator/core,\
+    core.c core_followers.c core_lease.c core_receive.c core_send.c \
+    core_submit.c frame.c guard.c,\
+    replicator/log,\
+    $(LIBRAFT))
+$(call unit_tests,replicator/core,\
+    test_configuration test_consensus test_flow_control test_frame test_guard \
+    test_lease)

@@ -1,3 +1,5 @@
-$(call library,replicator/keys,cluster_key.c key_exchange.c password_key.c,\
-    common/base common/codec common/os replicator/protocol,-lcrypto)
+$(call library,replicator/keys,\
+    cluster_key.c key_exchange.c password_key.c,\
+    replicator/protocol,\
+    -lcrypto)
 $(call unit_tests,replicator/keys,test_key_exchange)

@@ -7,7 +7,7 @@
 #include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/journal/journal_lookup.h"
+#include "common/engine/journal/journal_lookup.h"
 #include "common/os/path.h"
 #include "replicator/log/entry_record.h"
 #include "replicator/log/log_disk.h"

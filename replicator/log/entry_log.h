@@ -4,9 +4,9 @@
  *
  * What replicator/core asks of its host where storing is meant; each function
  * here does what the one of its name in struct core_host says. Entries are
- * records of a journal (common/journal), which a thread writes and syncs; the
- * newest are in memory too, and older ones are read back. The bytes are
- * specified in replicator/FORMAT.md.
+ * records of a journal (common/engine/journal), which a thread writes and
+ * syncs; the newest are in memory too, and older ones are read back. The bytes
+ * are specified in replicator/FORMAT.md.
  *
  * Durability  Votes, entries, snapshots and installs are on disk when
  *             entry_log_next() has told so: votes in the order in which they
@@ -37,7 +37,7 @@
 
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "common/journal/journal.h"
+#include "common/engine/journal/journal.h"
 #include "common/os/file_system.h"
 #include "replicator/log/log_entry.h"
 #include "replicator/log/snapshot.h"

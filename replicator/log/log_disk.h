@@ -31,7 +31,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
-#include "common/journal/journal.h"
+#include "common/engine/journal/journal.h"
 #include "replicator/log/log_block.h"
 #include "replicator/log/vote_file.h"
 

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "common/base/slice.h"
-#include "common/command/bundle.h"
+#include "common/engine/command/bundle.h"
 
 /* The numbers are libraft's, and stand in the log's files. */
 enum log_entry_kind {

@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "common/journal/journal.h"
+#include "common/engine/journal/journal.h"
 #include "replicator/log/log_block.h"
 
 /* To be initialised; deinit frees. */

@@ -12,7 +12,7 @@
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
-#include "common/quota/usage_page.h"
+#include "common/engine/quota/usage_page.h"
 #include "replicator/apply/applier.h"
 #include "replicator/membership/catch_up.h"
 #include "replicator/membership/load_meter.h"

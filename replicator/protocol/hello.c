@@ -5,7 +5,7 @@
 
 #include "common/base/version.h"
 #include "common/codec/append.h"
-#include "common/command/format_floor.h"
+#include "common/engine/command/format_floor.h"
 
 uint32_t
 hello_release_features(const char *release)

@@ -16,7 +16,7 @@
 #include "common/base/space_state.h"
 #include "common/base/status.h"
 #include "common/codec/name_set.h"
-#include "common/command/features.h"
+#include "common/engine/command/features.h"
 #include "replicator/protocol/server_set.h"
 
 #define HELLO_ADDRESS_BYTES_MAX 319
@@ -65,7 +65,7 @@ struct client_load {
 	uint64_t figures[LOAD_FIGURE_COUNT];
 };
 
-/* As in common/quota/usage_page.h; 0: unknown. */
+/* As in common/engine/quota/usage_page.h; 0: unknown. */
 struct limit_digests {
 	uint64_t configured;
 	uint64_t effective;

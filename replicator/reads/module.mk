@@ -1,2 +1,1 @@
-$(call library,replicator/reads,reads.c,common/base common/codec common/loop\
-    common/ipc replicator/node replicator/apply,)
+$(call library,replicator/reads,reads.c,replicator/apply,)

@@ -24,13 +24,13 @@
  * does it.
  */
 #include "common/base/check.h"
-#include "common/ipc/apply_message.h"
+#include "common/protocols/workers/apply_message.h"
 #include "common/handover/handover_channel.h"
 #include "common/ipc/ipc_server.h"
 #include "common/ipc/lease_page.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
-#include "common/lsm/view/control_monitor.h"
+#include "common/engine/lsm/view/control_monitor.h"
 #include "common/os/clock.h"
 #include "common/os/file_system.h"
 #include "common/os/path.h"

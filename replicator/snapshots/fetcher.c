@@ -7,7 +7,7 @@
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/ipc/adopt_message.h"
-#include "common/ipc/apply_message.h"
+#include "common/protocols/workers/apply_message.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "common/os/random.h"

@@ -9,7 +9,7 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/ipc/adopt_message.h"
-#include "common/lsm/table/table_renumber.h"
+#include "common/engine/lsm/table/table_renumber.h"
 #include "common/os/archive_state.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"

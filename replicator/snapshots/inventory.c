@@ -1,7 +1,7 @@
 #include "replicator/snapshots/inventory.h"
 
 #include "common/base/mem.h"
-#include "common/lsm/table/table_renumber.h"
+#include "common/engine/lsm/table/table_renumber.h"
 #include "common/store/store_files.h"
 
 void

@@ -3,10 +3,10 @@
  * what comes next.
  *
  * A table is here under a name that tells its seal and the number that it has
- * got (common/lsm/table/table_renumber.h); one that is under way is a part,
- * named by its seal, and as long as what has come of it. So whatever ended the
- * copying, it goes on from the names in the folder, also towards another
- * checkpoint.
+ * got (common/engine/lsm/table/table_renumber.h); one that is under way is a
+ * part, named by its seal, and as long as what has come of it. So whatever
+ * ended the copying, it goes on from the names in the folder, also towards
+ * another checkpoint.
  *
  * Ownership  The listing is borrowed.
  * Threads    Pure.

@@ -1,9 +1,9 @@
 /*
  * listing - what a checkpoint that is copied to another node consists of.
  *
- * Tables are known by their seals (common/lsm/table/table_footer.h): what has
- * the same seal is the same, whichever checkpoint it is of, so that only what
- * is missing has to be copied. The bytes are specified in
+ * Tables are known by their seals (common/engine/lsm/table/table_footer.h):
+ * what has the same seal is the same, whichever checkpoint it is of, so that
+ * only what is missing has to be copied. The bytes are specified in
  * replicator/PROTOCOL.md.
  *
  * Ownership  A listing owns its tables.

@@ -15,7 +15,7 @@
 #include "common/ipc/checkpoint_message.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
-#include "common/lsm/table/table_renumber.h"
+#include "common/engine/lsm/table/table_renumber.h"
 #include "common/os/file.h"
 #include "common/os/file_tree.h"
 #include "common/os/random.h"

@@ -1,2 +1,4 @@
-$(call library,replicator/upgrade,reachability.c,common/base common/codec\
-    common/os common/ipc config frontend/client replicator/protocol replicator/addresses,-ljansson)
+$(call library,replicator/upgrade,\
+    reachability.c,\
+    common/ipc common/client replicator/addresses,\
+    -ljansson)

@@ -11,8 +11,8 @@
 #include "common/os/file.h"
 #include "common/os/sleep.h"
 #include "config/config.h"
-#include "frontend/client/connection.h"
-#include "frontend/client/moment.h"
+#include "common/client/connection.h"
+#include "common/client/moment.h"
 #include "replicator/addresses/address_file.h"
 #include "replicator/protocol/envelope.h"
 

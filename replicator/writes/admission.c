@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/command/batch.h"
-#include "common/command/growth.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/growth.h"
 
 /* A write shows in another member's announced room within this time. */
 #define DRAIN_PERIOD_MS 500

@@ -3,9 +3,9 @@
  *
  * What is in the log is applied by all or by none, so a write that stores
  * would have no space for must not get there. It is refused as a store alone
- * refuses it: at the soft limit what adds (common/command/growth.h), at the
- * hard limit everything. A limit counts where without those that are past it
- * too few nodes are left to acknowledge a write; of this node, by which its
+ * refuses it: at the soft limit what adds (common/engine/command/growth.h), at
+ * the hard limit everything. A limit counts where without those that are past
+ * it too few nodes are left to acknowledge a write; of this node, by which its
  * clients are answered, the hard limit counts in any case.
  *
  * Past the soft limit, writes that drain a queue need room on this node and on

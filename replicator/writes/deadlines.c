@@ -1,9 +1,9 @@
 #include "replicator/writes/deadlines.h"
 
-#include "common/command/batch.h"
-#include "common/shard/move_step.h"
-#include "common/types/field_change.h"
-#include "common/types/hash_fields.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/shard/move_step.h"
+#include "common/engine/types/field_change.h"
+#include "common/engine/types/hash_fields.h"
 
 static uint64_t
 bit_of(uint64_t period)

@@ -1,8 +1,8 @@
 #include "replicator/writes/members.h"
 
 #include "common/base/version.h"
-#include "common/command/batch.h"
-#include "common/command/format_floor.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/format_floor.h"
 #include "replicator/node/replicator.h"
 #include "replicator/protocol/hello.h"
 

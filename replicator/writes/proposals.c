@@ -4,9 +4,9 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/command/bundle.h"
-#include "common/command/stamp.h"
-#include "common/command/write_history.h"
+#include "common/engine/command/bundle.h"
+#include "common/engine/command/stamp.h"
+#include "common/engine/command/write_history.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"

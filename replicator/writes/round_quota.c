@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "common/command/growth_bound.h"
+#include "common/engine/command/growth_bound.h"
 
 void
 round_quota_init(struct round_quota *quota, const char *runtime_directory)

@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/quota/usage_page.h"
+#include "common/engine/quota/usage_page.h"
 
 struct command;
 

@@ -3,10 +3,10 @@
  *
  * A script takes effect if all the data that it read is unchanged. A script
  * that conflicts repeatedly is sent to the leader, in a batch
- * (common/ipc/script_batch.h). The leader appends no other write until the
- * script has run on the whole log and its outcome has been appended. All such
- * waiting batches, from any node, run in one round, each on the results of the
- * previous ones.
+ * (common/protocols/workers/script_batch.h). The leader appends no other write
+ * until the script has run on the whole log and its outcome has been appended.
+ * All such waiting batches, from any node, run in one round, each on the
+ * results of the previous ones.
  *
  * The outcome of a batch is one group, with the usual conditions of a script.
  * No condition can express its dependency on the previous batch, so each batch

@@ -1,7 +1,7 @@
 #include "replicator/writes/ticks.h"
 
 #include "common/base/mem.h"
-#include "common/command/bundle.h"
+#include "common/engine/command/bundle.h"
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
 #include "replicator/node/replicator.h"

@@ -16,7 +16,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 
 #define WRITERS_MAX 128
 

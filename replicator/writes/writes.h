@@ -15,9 +15,9 @@
  *
  * Where scripts wait that lose to other writers (scripts.h), they run first.
  *
- * Writes wait until the log has the floor (common/command/format_floor.h). The
- * first use of a feature above it is refused with VERSION until every member is
- * known to support it.
+ * Writes wait until the log has the floor
+ * (common/engine/command/format_floor.h). The first use of a feature above it
+ * is refused with VERSION until every member is known to support it.
  *
  * Failure    A write that has no answer in time is told NOT_LEADER if it
  *            surely is in no log and never will be, at once where nobody has
@@ -73,7 +73,7 @@ writes_create(struct loop *loop, const struct writes_options *options);
 void writes_add(
     struct writes *writes, struct ipc_request *request, struct slice payload);
 
-/* A HOLD (common/ipc/write_hold.h). Only the leader grants it. */
+/* A HOLD (common/protocols/workers/write_hold.h). Only the leader grants it. */
 void writes_hold(
     struct writes *writes, struct ipc_request *request, struct slice payload);
 

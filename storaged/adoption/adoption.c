@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/lsm/table/table_reader.h"
-#include "common/lsm/table/table_renumber.h"
+#include "common/engine/lsm/table/table_reader.h"
+#include "common/engine/lsm/table/table_renumber.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
 #include "common/store/store_identity.h"

@@ -3,9 +3,9 @@
  *
  * A checkpoint of the other one was copied to a folder: its first manifest,
  * and its tables, which have got numbers of this store there
- * (common/lsm/table/table_renumber.h). They are linked in beside the tables
- * that are current, and a new manifest, switched to by a rename, says that
- * they are the store. The next opening does the rest, as after any crash:
+ * (common/engine/lsm/table/table_renumber.h). They are linked in beside the
+ * tables that are current, and a new manifest, switched to by a rename, says
+ * that they are the store. The next opening does the rest, as after any crash:
  * readers go on in the view they have until there is a new one, and tables
  * that no manifest names are removed then.
  *
@@ -31,7 +31,7 @@ struct shard_config;
 /* A table, as it is called where it came from, and here. */
 struct adopted_table {
 	uint64_t source_number;
-	uint64_t seal; /* see common/lsm/table/table_renumber.h */
+	uint64_t seal; /* see common/engine/lsm/table/table_renumber.h */
 	uint64_t number;
 };
 

@@ -1,7 +1,7 @@
 #include "storaged/archive/archive_clock.h"
 
 #include "common/base/mem.h"
-#include "common/command/stamp.h"
+#include "common/engine/command/stamp.h"
 
 void
 archive_clock_note(

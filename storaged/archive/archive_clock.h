@@ -3,10 +3,10 @@
  * wrong clock.
  *
  * A standalone node follows its wall clock when that is set back
- * (common/command/TIME.md), so stamps can repeat. Here time never goes back.
- * Between a forward jump and the next backward jump of the same size the clock
- * was ahead; in the reverse case it was behind. If only the second jump is
- * known, it was ahead from the start. Stamps in that interval are shifted by
+ * (common/engine/command/TIME.md), so stamps can repeat. Here time never goes
+ * back. Between a forward jump and the next backward jump of the same size the
+ * clock was ahead; in the reverse case it was behind. If only the second jump
+ * is known, it was ahead from the start. Stamps in that interval are shifted by
  * the jump.
  *
  * Call archive_clock_note() for each batch, in order, then

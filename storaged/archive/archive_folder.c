@@ -5,8 +5,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/journal/journal_copy.h"
-#include "common/journal/journal_format.h"
+#include "common/engine/journal/journal_copy.h"
+#include "common/engine/journal/journal_format.h"
 #include "common/os/file.h"
 #include "common/os/owner_files.h"
 #include "common/store/store_layout.h"

@@ -4,9 +4,9 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
-#include "common/command/batch.h"
-#include "common/command/bundle.h"
-#include "common/journal/journal_format.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/bundle.h"
+#include "common/engine/journal/journal_format.h"
 #include "common/os/archive_state.h"
 #include "common/os/time_note.h"
 #include "common/os/file_tree.h"

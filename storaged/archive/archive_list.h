@@ -17,7 +17,7 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
-#include "common/journal/journal.h"
+#include "common/engine/journal/journal.h"
 #include "common/os/path.h"
 #include "storaged/archive/archive_read.h"
 #include "storaged/archive/timeline_writer.h"

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "common/base/mem.h"
-#include "common/command/bundle.h"
-#include "common/journal/journal.h"
-#include "common/shard/batch_sequences.h"
+#include "common/engine/command/bundle.h"
+#include "common/engine/journal/journal.h"
+#include "common/engine/shard/batch_sequences.h"
 #include "storaged/archive/archive_list.h"
 #include "storaged/manifest/catalog.h"
 

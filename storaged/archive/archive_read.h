@@ -19,7 +19,7 @@
 
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 
 struct recovery_point;
 

@@ -18,7 +18,7 @@
 #include <sys/stat.h>
 
 #include "common/executor/executor.h"
-#include "common/journal/journal_copy.h"
+#include "common/engine/journal/journal_copy.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "common/loop/loop_executor.h"

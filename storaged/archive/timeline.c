@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "common/journal/journal_copy.h"
+#include "common/engine/journal/journal_copy.h"
 #include "common/os/archive_state.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "common/lsm/table/table_reader.h"
+#include "common/engine/lsm/table/table_reader.h"
 #include "common/os/bus_guard.h"
 #include "common/store/store_files.h"
 #include "common/store/store_identity.h"

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/lsm/table/table_format.h"
+#include "common/engine/lsm/table/table_format.h"
 #include "common/os/file.h"
 #include "common/os/file_copy.h"
 #include "common/os/file_tree.h"

@@ -2,8 +2,8 @@
 
 #include <inttypes.h>
 
-#include "common/command/batch.h"
-#include "common/journal/journal.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/journal/journal.h"
 #include "common/log/log.h"
 #include "common/os/file_tree.h"
 #include "common/store/store_identity.h"

@@ -2,13 +2,13 @@
 
 #include <inttypes.h>
 
-#include "common/command/sequence_jump.h"
-#include "common/journal/journal.h"
+#include "common/engine/command/sequence_jump.h"
+#include "common/engine/journal/journal.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/file_tree.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/apply/apply.h"
 #include "storaged/engine.h"
 #include "storaged/manifest/manifest.h"
 

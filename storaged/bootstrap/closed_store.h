@@ -9,7 +9,7 @@
 #define STORAGED_BOOTSTRAP_CLOSED_STORE_H
 
 #include "common/base/status.h"
-#include "common/journal/journal_options.h"
+#include "common/engine/journal/journal_options.h"
 #include "storaged/manifest/catalog.h"
 #include "storaged/options/shard_config.h"
 

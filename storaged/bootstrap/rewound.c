@@ -1,6 +1,6 @@
 #include "storaged/bootstrap/rewound.h"
 
-#include "common/journal/journal.h"
+#include "common/engine/journal/journal.h"
 #include "common/os/file.h"
 #include "common/os/file_tree.h"
 #include "common/store/store_layout.h"

@@ -2,8 +2,8 @@
  * leap_file - how far time has leapt ahead lately, kept over restarts.
  *
  * The clock may have been wrong: what expired by the leap stays on disk for a
- * while (common/command/TIME.md). The file is `leap` in the shard's folder, and
- * there only for that while. Its bytes: storaged/FORMAT.md, "Leap".
+ * while (common/engine/command/TIME.md). The file is `leap` in the shard's
+ * folder, and there only for that while. Its bytes: storaged/FORMAT.md, "Leap".
  *
  * Threads  Any.
  */

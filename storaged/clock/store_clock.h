@@ -1,7 +1,7 @@
 /*
  * store_clock - a store's current time, how long expired keys are kept in case
  * that time is wrong, and the corrections once the machine's clock has been
- * set: common/command/TIME.md.
+ * set: common/engine/command/TIME.md.
  *
  * A store that applies a replicated log uses only the log's stamps, identically
  * on all nodes, and its clock returns 0.

@@ -8,16 +8,16 @@
 #include "common/base/mem.h"
 #include "common/base/sync_point.h"
 #include "common/codec/checksum.h"
-#include "common/command/batch.h"
-#include "common/command/key_space.h"
-#include "common/journal/journal.h"
-#include "common/lsm/view/control.h"
-#include "common/lsm/view/control_history.h"
-#include "common/lsm/view/view.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/journal/journal.h"
+#include "common/engine/lsm/view/control.h"
+#include "common/engine/lsm/view/control_history.h"
+#include "common/engine/lsm/view/view.h"
 #include "common/metrics/metrics.h"
 #include "common/os/progress.h"
-#include "common/shard/batch_sequences.h"
-#include "common/types/elements.h"
+#include "common/engine/shard/batch_sequences.h"
+#include "common/engine/types/elements.h"
 #include "storaged/clock/store_clock.h"
 #include "storaged/commit/commit_state.h"
 #include "storaged/commit/crash_tracker.h"
@@ -290,7 +290,7 @@ store_delete_range(void *context, const struct range_tombstone *range)
 		changes_delete_range(&commit->changes, range);
 }
 
-/* R10 of common/move/README.md. If in doubt, keeps all tombstones. */
+/* R10 of common/engine/move/README.md. If in doubt, keeps all tombstones. */
 static void
 keep_tombstones(struct commit *commit, uint64_t applied_sequence)
 {

@@ -1,6 +1,6 @@
 /*
  * changes - reports each batch's changes to the feed
- * (common/feed/feed_writer.h).
+ * (common/engine/feed/feed_writer.h).
  *
  * A write to the store has the sequence of the command that made it, which is
  * how the two are matched. Writes by the store's own commands, and the element
@@ -14,9 +14,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/command/batch.h"
-#include "common/command/command.h"
-#include "common/command/event_label.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/command.h"
+#include "common/engine/command/event_label.h"
 #include "common/log/log.h"
 
 struct clock;

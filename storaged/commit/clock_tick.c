@@ -7,9 +7,9 @@
 #include <inttypes.h>
 
 #include "common/base/mem.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "common/log/log.h"
-#include "common/lsm/record/entry.h"
+#include "common/engine/lsm/record/entry.h"
 #include "common/os/random.h"
 #include "storaged/clock/store_clock.h"
 #include "storaged/commit/commit_state.h"

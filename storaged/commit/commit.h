@@ -67,7 +67,9 @@ enum status commit_entry(struct commit *commit,
     const struct engine_entry *entry, const struct engine_results *results,
     struct error *refusal, struct error *err) MUST_CHECK;
 
-/* Changes are reported only while there is a listener: see common/feed. */
+/*
+ * Changes are reported only while there is a listener: see common/engine/feed.
+ */
 void commit_look_for_followers(struct commit *commit, uint64_t now_ms);
 
 /* Makes the time-driven writes, even if no client writes. */

@@ -9,9 +9,9 @@
 
 #include <stdbool.h>
 
-#include "common/command/bundle.h"
-#include "common/command/write_history.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/command/bundle.h"
+#include "common/engine/command/write_history.h"
+#include "common/engine/apply/apply.h"
 #include "storaged/commit/changes.h"
 #include "storaged/commit/commit.h"
 #include "storaged/manifest/catalog.h"

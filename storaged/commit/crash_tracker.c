@@ -6,7 +6,7 @@
 
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"

@@ -15,7 +15,7 @@
 
 #include <stdbool.h>
 
-#include "common/command/batch_text.h"
+#include "common/engine/command/batch_text.h"
 
 struct crash_tracker;
 

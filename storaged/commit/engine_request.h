@@ -12,7 +12,7 @@
 #include "common/base/slice.h"
 #include "common/base/status.h"
 
-/* One encoded batch (common/command/batch.h) and what became of it. */
+/* One encoded batch (common/engine/command/batch.h) and what became of it. */
 struct engine_request {
 	uint8_t *batch; /* the stamp is written into it */
 	size_t batch_size;
@@ -25,7 +25,8 @@ struct engine_request {
 struct engine_entry {
 	uint64_t index; /* from 1 on */
 	uint64_t term;
-	struct slice bundle; /* common/command/bundle.h; empty: no commands */
+	/* common/engine/command/bundle.h; empty: no commands */
+	struct slice bundle;
 };
 
 /*

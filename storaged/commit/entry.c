@@ -9,7 +9,7 @@
 #include <inttypes.h>
 
 #include "common/base/check.h"
-#include "common/command/bundle.h"
+#include "common/engine/command/bundle.h"
 #include "common/metrics/metrics.h"
 #include "storaged/clock/store_clock.h"
 #include "storaged/commit/commit_state.h"

@@ -1,6 +1,6 @@
 /*
  * index_feed - reports changed keys to the indexer, in a separate ring.
- * frontend/workers/indexer/README.md explains the filter and the lineage.
+ * workers/indexer/README.md explains the filter and the lineage.
  *
  * Failure  Never affects the store. Without the ring, queries fail.
  * Threads  The engine's thread alone.
@@ -8,8 +8,8 @@
 #ifndef STORAGED_COMMIT_INDEX_FEED_H
 #define STORAGED_COMMIT_INDEX_FEED_H
 
-#include "common/feed/key_filter.h"
-#include "common/lsm/record/entry.h"
+#include "common/engine/feed/key_filter.h"
+#include "common/engine/lsm/record/entry.h"
 #include "common/store/store_identity.h"
 
 struct key_spaces;

@@ -1,7 +1,7 @@
 /* write - the path of a batch: check, admit, stamp, apply, sync, publish. */
 #include "common/base/check.h"
-#include "common/command/batch.h"
-#include "common/journal/journal.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/journal/journal.h"
 #include "common/metrics/metrics.h"
 #include "storaged/clock/store_clock.h"
 #include "storaged/commit/commit_state.h"

@@ -3,8 +3,8 @@
 #include <inttypes.h>
 
 #include "common/base/mem.h"
-#include "common/lsm/record/merge.h"
-#include "common/lsm/table/table_reader.h"
+#include "common/engine/lsm/record/merge.h"
+#include "common/engine/lsm/table/table_reader.h"
 #include "common/os/bus_guard.h"
 #include "common/os/path.h"
 #include "common/store/store_layout.h"

@@ -1,7 +1,7 @@
 /*
  * hold - what has expired and is kept all the same, since the clock by which it
- * has may be wrong (common/command/TIME.md); and the tombstones that a move of
- * slots has yet to copy (common/move/README.md, R10).
+ * has may be wrong (common/engine/command/TIME.md); and the tombstones that a
+ * move of slots has yet to copy (common/engine/move/README.md, R10).
  *
  * Threads  Pure.
  */

@@ -2,8 +2,8 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/types/hash_fields.h"
-#include "common/types/large.h"
+#include "common/engine/types/hash_fields.h"
+#include "common/engine/types/large.h"
 #include "storaged/manifest/table_file.h"
 
 void

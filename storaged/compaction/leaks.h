@@ -15,8 +15,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/command/key_space.h"
-#include "common/lsm/record/entry.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/lsm/record/entry.h"
 
 struct table_file;
 

@@ -5,7 +5,7 @@
 #include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/lsm/table/table_reader.h"
+#include "common/engine/lsm/table/table_reader.h"
 #include "common/os/bus_guard.h"
 #include "common/os/path.h"
 #include "common/store/store_layout.h"

@@ -27,8 +27,8 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
-#include "common/lsm/record/iterator.h"
-#include "common/lsm/record/range_set.h"
+#include "common/engine/lsm/record/iterator.h"
+#include "common/engine/lsm/record/range_set.h"
 #include "common/os/file_system.h"
 #include "storaged/compaction/hold.h"
 #include "storaged/manifest/catalog.h"

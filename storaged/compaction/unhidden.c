@@ -2,8 +2,8 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/lsm/record/iterator.h"
-#include "common/lsm/record/range_set.h"
+#include "common/engine/lsm/record/iterator.h"
+#include "common/engine/lsm/record/range_set.h"
 
 /* Beyond this limit a seek is cheaper. Newer sources may be far larger. */
 #define STEPS_MAX 32

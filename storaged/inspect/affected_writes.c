@@ -1,6 +1,6 @@
 #include "storaged/inspect/affected_writes.h"
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "storaged/inspect/replay.h"
 
 static bool

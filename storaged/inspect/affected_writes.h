@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "common/codec/name_table.h"
-#include "common/command/command.h"
+#include "common/engine/command/command.h"
 
 struct replay_batch;
 

@@ -5,17 +5,17 @@
 #include <string.h>
 
 #include "common/base/mem.h"
-#include "common/command/batch.h"
-#include "common/journal/journal_format.h"
-#include "common/lsm/table/table_footer.h"
-#include "common/lsm/table/table_reader.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/journal/journal_format.h"
+#include "common/engine/lsm/table/table_footer.h"
+#include "common/engine/lsm/table/table_reader.h"
 #include "common/os/bus_guard.h"
 #include "common/os/file.h"
 #include "common/store/store_files.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_lock.h"
 #include "common/store/store_mark.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/apply/apply.h"
 #include "storaged/manifest/manifest.h"
 
 /* Room for the names of files within. */

@@ -19,7 +19,7 @@
 #include "common/base/number_list.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "common/journal/journal.h"
+#include "common/engine/journal/journal.h"
 #include "common/os/path.h"
 #include "common/store/store_identity.h"
 #include "storaged/manifest/shard_files.h"

@@ -5,16 +5,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/command/batch.h"
-#include "common/command/features.h"
-#include "common/journal/journal.h"
-#include "common/lsm/table/table_reader.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/features.h"
+#include "common/engine/journal/journal.h"
+#include "common/engine/lsm/table/table_reader.h"
 #include "common/os/bus_guard.h"
 #include "common/os/file.h"
-#include "common/shard/slot_table.h"
+#include "common/engine/shard/slot_table.h"
 #include "common/store/store_files.h"
 #include "common/store/store_layout.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/apply/apply.h"
 #include "storaged/inspect/data_folder.h"
 #include "storaged/inspect/large_check.h"
 #include "storaged/inspect/offline_store.h"

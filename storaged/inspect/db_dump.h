@@ -21,7 +21,7 @@
 
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "common/types/value_type.h"
+#include "common/engine/types/value_type.h"
 
 struct data_folder;
 struct dump_elements;

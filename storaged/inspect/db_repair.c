@@ -8,12 +8,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "common/command/features.h"
+#include "common/engine/command/features.h"
 #include "common/os/bus_guard.h"
 #include "common/os/file.h"
 #include "common/store/store_files.h"
 #include "common/store/store_layout.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/apply/apply.h"
 #include "storaged/inspect/repair_state.h"
 #include "storaged/manifest/manifest.h"
 #include "common/store/store_mark.h"

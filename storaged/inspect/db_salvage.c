@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "common/os/file.h"
 #include "common/os/file_tree.h"
 #include "common/os/owner.h"

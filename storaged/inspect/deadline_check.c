@@ -1,7 +1,7 @@
 #include "storaged/inspect/deadline_check.h"
 
-#include "common/types/hash_fields.h"
-#include "common/types/ordered_change.h"
+#include "common/engine/types/hash_fields.h"
+#include "common/engine/types/ordered_change.h"
 #include "storaged/inspect/large_check.h"
 #include "storaged/inspect/offline_store.h"
 #include "storaged/inspect/offline_tree.h"

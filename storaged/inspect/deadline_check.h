@@ -1,6 +1,7 @@
 /*
  * deadline_check - compares the tree of field deadlines of a large hash with
- * its buckets, and rebuilds the tree from them (common/types/hash_fields.h).
+ * its buckets, and rebuilds the tree from them
+ * (common/engine/types/hash_fields.h).
  *
  * The buckets are authoritative: a field is never without its own deadline.
  */
@@ -11,7 +12,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/status.h"
-#include "common/types/large.h"
+#include "common/engine/types/large.h"
 #include "storaged/inspect/large_rebuild.h"
 
 struct offline_store;

@@ -1,6 +1,6 @@
 /*
  * large_check - checks that large values are complete, and tracked for garbage
- * collection (common/types/large.h).
+ * collection (common/engine/types/large.h).
  *
  * If tables were lost, elements are missing, or older buckets and nodes
  * reappear from before a split or merge. The entries beside the buckets may be
@@ -17,9 +17,9 @@
 
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "common/lsm/record/entry.h"
-#include "common/types/large.h"
-#include "common/types/packed.h"
+#include "common/engine/lsm/record/entry.h"
+#include "common/engine/types/large.h"
+#include "common/engine/types/packed.h"
 
 struct offline_store;
 

@@ -13,7 +13,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/status.h"
-#include "common/types/large.h"
+#include "common/engine/types/large.h"
 
 struct offline_store;
 

@@ -25,10 +25,10 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
-#include "common/command/batch_text.h"
-#include "common/command/key_space.h"
-#include "common/types/large.h"
-#include "common/types/packed.h"
+#include "common/engine/command/batch_text.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/types/large.h"
+#include "common/engine/types/packed.h"
 
 struct catalog;
 struct data_folder;

@@ -3,7 +3,7 @@
 #include "common/base/buffer.h"
 #include "common/codec/checksum.h"
 #include "common/codec/name_table.h"
-#include "common/types/type_encoding.h"
+#include "common/engine/types/type_encoding.h"
 
 /* Of a tree that is not damaged. */
 #define LEVEL_MAX 64u

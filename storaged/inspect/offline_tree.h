@@ -1,6 +1,6 @@
 /*
  * offline_tree - the elements of a large list, sorted set or stream, as far as
- * its tree can be read (common/types/tree.h).
+ * its tree can be read (common/engine/types/tree.h).
  *
  * If tables were lost, nodes are missing or appear in an older version. The
  * remaining nodes are walked in order, and none is trusted twice.
@@ -11,14 +11,14 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
-#include "common/types/large.h"
-#include "common/types/packed.h"
+#include "common/engine/types/large.h"
+#include "common/engine/types/packed.h"
 #include "storaged/inspect/offline_store.h"
 
 /* The totals of the walk, and the amount of damage found. */
 struct offline_tree {
 	uint64_t count; /* of elements */
-	uint64_t record_count; /* of these: common/types/tree_record.h */
+	uint64_t record_count; /* of these: common/engine/types/tree_record.h */
 	uint64_t bytes; /* as the head counts them */
 	uint64_t digest; /* of members and scores, whatever their order */
 	/*

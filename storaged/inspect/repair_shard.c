@@ -2,11 +2,11 @@
  * repair_shard - keeps the losses of a repair from spreading to another shard.
  * README.md, "Repairing a shard", has the cases.
  */
-#include "common/command/system_keys.h"
-#include "common/lsm/record/entry.h"
-#include "common/shard/move_step.h"
+#include "common/engine/command/system_keys.h"
+#include "common/engine/lsm/record/entry.h"
+#include "common/engine/shard/move_step.h"
 #include "common/store/store_layout.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/apply/apply.h"
 #include "storaged/inspect/offline_store.h"
 #include "storaged/inspect/repair_state.h"
 

@@ -101,8 +101,9 @@ enum status
 repair_finish_shard(struct repair *repair, struct error *err) MUST_CHECK;
 
 /*
- * Finds the large values (common/types/large.h) that lack elements in the
- * tables of the catalog, and puts others there in which they do not count them.
+ * Finds the large values (common/engine/types/large.h) that lack elements in
+ * the tables of the catalog, and puts others there in which they do not count
+ * them.
  */
 enum status
 repair_large_values(struct repair *repair, struct error *err) MUST_CHECK;

@@ -4,9 +4,9 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
-#include "common/command/bundle.h"
-#include "common/shard/batch_sequences.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/command/bundle.h"
+#include "common/engine/shard/batch_sequences.h"
+#include "common/engine/apply/apply.h"
 #include "storaged/inspect/data_folder.h"
 #include "storaged/manifest/catalog.h"
 

@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
-#include "common/command/batch_text.h"
+#include "common/engine/command/batch_text.h"
 
 struct data_folder;
 struct recovery_point;

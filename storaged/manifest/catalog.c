@@ -6,8 +6,8 @@
 #include "common/base/array.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/lsm/view/view.h"
-#include "common/lsm/view/view_description.h"
+#include "common/engine/lsm/view/view.h"
+#include "common/engine/lsm/view/view_description.h"
 
 void
 catalog_deinit(struct catalog *catalog)

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "common/journal/journal.h"
+#include "common/engine/journal/journal.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
 #include "common/store/store_files.h"

@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "common/lsm/table/table_builder.h"
+#include "common/engine/lsm/table/table_builder.h"
 #include "common/os/path.h"
 
 struct table_file {

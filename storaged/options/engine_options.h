@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/lsm/table/compression.h"
+#include "common/engine/lsm/table/compression.h"
 #include "common/os/clock.h"
 #include "common/os/file_system.h"
 

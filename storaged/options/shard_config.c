@@ -6,10 +6,10 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/memory_budget.h"
-#include "common/feed/feed_format.h"
+#include "common/engine/feed/feed_format.h"
 #include "common/log/log.h"
-#include "common/lsm/memtable/memtable_writer.h"
-#include "common/lsm/view/memtable_place.h"
+#include "common/engine/lsm/memtable/memtable_writer.h"
+#include "common/engine/lsm/view/memtable_place.h"
 #include "common/store/store_files.h"
 #include "common/store/store_layout.h"
 #include "storaged/options/space.h"

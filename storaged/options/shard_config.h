@@ -11,7 +11,7 @@
 #include <stddef.h>
 
 #include "common/base/status.h"
-#include "common/journal/journal.h"
+#include "common/engine/journal/journal.h"
 #include "common/os/path.h"
 #include "storaged/options/engine_options.h"
 

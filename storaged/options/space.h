@@ -5,8 +5,9 @@
  *   OK -----------|----- SOFT -------|------ HARD --------|
  *   all writes        deletes only        reads only
  *
- * Writes that drain a queue (common/command/growth.h) may use the upper part of
- * SOFT; the rest of it is left to deletes. The collector also writes in HARD.
+ * Writes that drain a queue (common/engine/command/growth.h) may use the upper
+ * part of SOFT; the rest of it is left to deletes. The collector also writes in
+ * HARD.
  *
  * Judged is what is left: free bytes and the reserve, a file that holds space
  * until flushing or compaction needs it (disk_space.h). What memtables

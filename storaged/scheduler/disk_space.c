@@ -6,8 +6,8 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
-#include "common/command/batch.h"
-#include "common/command/growth.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/growth.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "common/os/file.h"

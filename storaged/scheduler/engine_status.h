@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/lsm/view/control.h"
+#include "common/engine/lsm/view/control.h"
 #include "storaged/options/engine_options.h"
 #include "storaged/scrub/scrub_status.h"
 

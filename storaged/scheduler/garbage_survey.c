@@ -5,8 +5,8 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
-#include "common/lsm/view/view.h"
-#include "common/lsm/view/view_hidden.h"
+#include "common/engine/lsm/view/view.h"
+#include "common/engine/lsm/view/view_hidden.h"
 #include "common/store/store_layout.h"
 #include "storaged/manifest/catalog.h"
 #include "storaged/options/shard_config.h"

@@ -14,7 +14,7 @@
 #define STORAGED_SCHEDULER_GARBAGE_SURVEY_H
 
 #include "common/base/rng.h"
-#include "common/lsm/view/view_description.h"
+#include "common/engine/lsm/view/view_description.h"
 #include "storaged/scheduler/task.h"
 
 struct catalog;

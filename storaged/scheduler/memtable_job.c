@@ -1,7 +1,7 @@
 #include "storaged/scheduler/memtable_job.h"
 
 #include "common/base/arithmetic.h"
-#include "common/journal/journal.h"
+#include "common/engine/journal/journal.h"
 #include "storaged/options/lanes.h"
 #include "storaged/options/shard_config.h"
 #include "storaged/scheduler/disk_space.h"

@@ -6,7 +6,7 @@
 #include "common/base/mem.h"
 #include "common/executor/executor.h"
 #include "common/log/log.h"
-#include "common/lsm/table/table_scrub.h"
+#include "common/engine/lsm/table/table_scrub.h"
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"
 #include "common/os/path.h"

@@ -4,7 +4,7 @@
 #include "common/base/number_list.h"
 #include "common/executor/executor.h"
 #include "common/log/log.h"
-#include "common/lsm/table/table_scrub.h"
+#include "common/engine/lsm/table/table_scrub.h"
 #include "common/os/path.h"
 #include "common/store/store_layout.h"
 #include "storaged/manifest/catalog.h"

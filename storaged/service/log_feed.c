@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "common/ipc/apply_message.h"
+#include "common/protocols/workers/apply_message.h"
 #include "storaged/engine.h"
 
 static void

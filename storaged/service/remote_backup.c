@@ -8,7 +8,7 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/executor/executor.h"
-#include "common/ipc/backup_request.h"
+#include "common/protocols/workers/backup_request.h"
 #include "common/ipc/ipc_server.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"

@@ -1,6 +1,6 @@
 /*
  * remote_backup - answers BACKUP: keeps one checkpoint for a kvctl on another
- * host, and reads its files (common/ipc/backup_request.h).
+ * host, and reads its files (common/protocols/workers/backup_request.h).
  *
  * Frontends may send that message, so it names no path outside the checkpoint.
  * The checkpoint is removed at END, when its lease runs out, and at a start.

@@ -1,6 +1,6 @@
 #include "storaged/service/store_floor.h"
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "common/os/random.h"
 #include "common/store/store_layout.h"
 #include "storaged/engine.h"

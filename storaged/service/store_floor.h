@@ -1,6 +1,6 @@
 /*
  * store_floor - raises a standalone store to the floor
- * (common/command/format_floor.h) just before its first write.
+ * (common/engine/command/format_floor.h) just before its first write.
  *
  * Until then a new store stays empty, so that its node can still join a
  * cluster. A replica is raised through its log instead.
@@ -15,7 +15,7 @@
 #include <stddef.h>
 
 #include "common/base/status.h"
-#include "common/command/format_floor.h"
+#include "common/engine/command/format_floor.h"
 
 struct engine;
 struct engine_request;

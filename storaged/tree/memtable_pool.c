@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/base/arithmetic.h"
-#include "common/lsm/memtable/memtable_writer.h"
+#include "common/engine/lsm/memtable/memtable_writer.h"
 #include "common/os/path.h"
 #include "common/store/store_files.h"
 #include "storaged/tree/removal.h"

@@ -2,8 +2,8 @@
 
 #include "common/base/mem.h"
 #include "common/executor/executor.h"
-#include "common/lsm/memtable/memtable_writer.h"
-#include "common/lsm/view/memtable_place.h"
+#include "common/engine/lsm/memtable/memtable_writer.h"
+#include "common/engine/lsm/view/memtable_place.h"
 #include "common/store/store_layout.h"
 #include "storaged/manifest/table_file.h"
 #include "storaged/options/lanes.h"

@@ -27,10 +27,10 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
-#include "common/lsm/memtable/memtable_writer.h"
-#include "common/lsm/memtable/memtable_reader.h"
-#include "common/lsm/record/entry.h"
-#include "common/lsm/view/control.h"
+#include "common/engine/lsm/memtable/memtable_writer.h"
+#include "common/engine/lsm/memtable/memtable_reader.h"
+#include "common/engine/lsm/record/entry.h"
+#include "common/engine/lsm/view/control.h"
 #include "storaged/manifest/catalog.h"
 #include "storaged/manifest/edit.h"
 

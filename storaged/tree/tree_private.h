@@ -9,7 +9,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "common/lsm/view/view_read_ahead.h"
+#include "common/engine/lsm/view/view_read_ahead.h"
 #include "common/os/path.h"
 #include "storaged/manifest/manifest.h"
 #include "storaged/tree/memtable_pool.h"

@@ -3,8 +3,8 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/memory_budget.h"
-#include "common/lsm/view/memtable_place.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/lsm/view/memtable_place.h"
+#include "common/engine/apply/apply.h"
 #include "storaged/options/shard_config.h"
 
 static struct memtable_options

@@ -1,7 +1,7 @@
 #include "storaged/usage/cold_writes.h"
 
 #include "common/base/arithmetic.h"
-#include "common/quota/key_parts.h"
+#include "common/engine/quota/key_parts.h"
 #include "storaged/usage/size_tracker.h"
 
 #define QUEUE_BYTES_MAX (1u << 20)

@@ -17,8 +17,8 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "common/lsm/record/entry.h"
-#include "common/quota/size_limit.h"
+#include "common/engine/lsm/record/entry.h"
+#include "common/engine/quota/size_limit.h"
 #include "storaged/usage/live_size.h"
 
 struct size_tracker;

@@ -15,7 +15,7 @@
 
 #include <stdint.h>
 
-#include "common/quota/size_part.h"
+#include "common/engine/quota/size_part.h"
 
 #define LIVE_SIZE_LEVELS 16
 

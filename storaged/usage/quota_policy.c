@@ -1,7 +1,7 @@
 #include "storaged/usage/quota_policy.h"
 
 #include "common/base/arithmetic.h"
-#include "common/quota/allowance.h"
+#include "common/engine/quota/allowance.h"
 
 /*
  * Writes in flight may exceed a limit by these shares of it. No worker has more

@@ -8,8 +8,9 @@
  * allowance, which only a smaller size renews.
  *
  * Any application can send writes that look like the follow-ups of a pop
- * (common/command/follow_up.h). So they pass only while the quota has grown by
- * less than 7/8 of the allowance, and other writes get their bytes back.
+ * (common/engine/command/follow_up.h). So they pass only while the quota has
+ * grown by less than 7/8 of the allowance, and other writes get their bytes
+ * back.
  *
  * A database whose size is still unknown may be full already. So it grows only
  * by that slack, and writes then wait for the scan.
@@ -22,7 +23,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/quota/usage_page.h"
+#include "common/engine/quota/usage_page.h"
 
 /* From the best to the worst. */
 enum size_accuracy {

@@ -2,9 +2,9 @@
 
 #include "common/base/arena.h"
 #include "common/base/failure_timeout.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/lsm/view/view_scan.h"
 #include "common/os/clock.h"
-#include "common/quota/key_parts.h"
+#include "common/engine/quota/key_parts.h"
 
 /* Entries between two looks at the clock. */
 #define STEPS_MAX 8192u

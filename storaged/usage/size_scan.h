@@ -16,8 +16,8 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/quota/size_limit.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/quota/size_limit.h"
 #include "storaged/usage/cold_writes.h"
 #include "storaged/usage/live_size.h"
 

@@ -3,7 +3,7 @@
 #include "common/base/mem.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
-#include "common/quota/database_figures.h"
+#include "common/engine/quota/database_figures.h"
 #include "storaged/options/lanes.h"
 #include "storaged/options/shard_config.h"
 #include "storaged/scheduler/disk_space.h"

@@ -1,6 +1,6 @@
 /*
  * usage - tracks the size of each database, and publishes for the frontends
- * which writes its limit admits (common/quota/README.md).
+ * which writes its limit admits (common/engine/quota/README.md).
  *
  * Every node does this for itself. Nothing here changes how a batch is applied.
  *

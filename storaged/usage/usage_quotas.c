@@ -6,7 +6,7 @@
 #include "common/base/arena.h"
 #include "common/base/arithmetic.h"
 #include "common/codec/checksum.h"
-#include "common/command/system_keys.h"
+#include "common/engine/command/system_keys.h"
 #include "common/log/log.h"
 #include "storaged/options/shard_config.h"
 #include "storaged/tree/tree.h"

@@ -6,11 +6,11 @@
 #ifndef STORAGED_USAGE_USAGE_STATE_H
 #define STORAGED_USAGE_USAGE_STATE_H
 
-#include "common/command/batch.h"
-#include "common/command/event_label.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/event_label.h"
 #include "common/executor/executor.h"
-#include "common/quota/access_log.h"
-#include "common/quota/usage_page.h"
+#include "common/engine/quota/access_log.h"
+#include "common/engine/quota/usage_page.h"
 #include "storaged/usage/disk_pressure.h"
 #include "storaged/usage/size_tracker.h"
 #include "storaged/usage/usage.h"

@@ -3,7 +3,7 @@
 
 #include "common/base/arena.h"
 #include "common/codec/checksum.h"
-#include "common/types/elements.h"
+#include "common/engine/types/elements.h"
 #include "storaged/tree/tree.h"
 
 void

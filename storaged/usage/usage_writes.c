@@ -3,11 +3,11 @@
 
 #include "common/base/arena.h"
 #include "common/codec/checksum.h"
-#include "common/command/follow_up.h"
-#include "common/command/system_keys.h"
-#include "common/lsm/view/view.h"
+#include "common/engine/command/follow_up.h"
+#include "common/engine/command/system_keys.h"
+#include "common/engine/lsm/view/view.h"
 #include "storaged/tree/tree.h"
-#include "common/quota/key_parts.h"
+#include "common/engine/quota/key_parts.h"
 
 static bool
 is_limited(const struct usage *usage, int database)

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/feed/feed_format.h"
+#include "common/engine/feed/feed_format.h"
 #include "common/store/store_layout.h"
 #include "supervisor/node/node.h"
 #include "supervisor/node/reexec.h"

@@ -13,11 +13,11 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
-#include "common/command/batch.h"
-#include "common/command/reply.h"
-#include "common/lsm/record/entry.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/reply.h"
+#include "common/engine/lsm/record/entry.h"
 #include "common/os/clock.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/apply/apply.h"
 
 #define ROUNDS 9
 #define COMMANDS 200000

@@ -16,9 +16,9 @@
 #include "common/base/mem.h"
 #include "common/base/rng.h"
 #include "common/codec/checksum.h"
-#include "common/lsm/memtable/memtable_reader.h"
-#include "common/lsm/memtable/memtable_writer.h"
-#include "common/lsm/record/iterator.h"
+#include "common/engine/lsm/memtable/memtable_reader.h"
+#include "common/engine/lsm/memtable/memtable_writer.h"
+#include "common/engine/lsm/record/iterator.h"
 #include "common/os/clock.h"
 #include "common/os/path.h"
 

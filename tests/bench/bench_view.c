@@ -20,10 +20,10 @@
 #include <time.h>
 
 #include "common/base/rng.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/lsm/view/view_scan.h"
 #include "common/os/clock.h"
 #include "tests/support/scratch.h"
-#include "tests/unit/common/lsm/view/mini_store.h"
+#include "tests/unit/common/engine/lsm/view/mini_store.h"
 
 #define ROUNDS 5
 #define KEY_BYTES 16

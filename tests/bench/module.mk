@@ -1,12 +1,12 @@
 # The benchmarks. `make bench ONLY=NAME` makes the target bench-NAME.
 
-$(call bench_program,bench_command,storaged/apply common/os)
+$(call bench_program,bench_command,common/engine/apply common/os)
 $(call bench_program,bench_entry_log,replicator/log)
-$(call bench_program,bench_memtable,common/lsm/memtable)
+$(call bench_program,bench_memtable,common/engine/lsm/memtable)
 $(call bench_program,bench_messages,common/os common/base)
-$(call bench_program,bench_view,common/lsm/view tests/support)
+$(call bench_program,bench_view,common/engine/lsm/view tests/support)
 $(call bench_program,bench_pipelines,common/os common/base)
-$(call bench_program,bench_table,common/lsm/table)
+$(call bench_program,bench_table,common/engine/lsm/table)
 $(call bench_program,bench_transport,replicator/transport tests/support/ipc)
 
 # The engines that ours is measured beside, as far as they are installed.

@@ -31,9 +31,9 @@ SCALE = 0.25
 # A file with lower counts gains nothing, and is left out of the profile.
 HOT_COUNT = 20000
 # Each shows that the workers of one program have written their counts.
-REQUIRED = ("storaged/apply/", "frontend/redis/commands/",
-            "frontend/core/session/", "frontend/workers/script/",
-            "frontend/search/match/")
+REQUIRED = ("common/engine/apply/", "frontend/redis/commands/",
+            "frontend/core/session/", "workers/script/",
+            "workers/indexer/search/match/")
 
 
 def run_rows(build: str, trained: str) -> None:

@@ -6,11 +6,11 @@
 #include "common/base/rng.h"
 #include "common/codec/append.h"
 #include "common/codec/integer.h"
-#include "common/types/elements.h"
-#include "common/types/field_change.h"
-#include "common/types/group_change.h"
-#include "common/types/ordered_change.h"
-#include "common/types/stream.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/field_change.h"
+#include "common/engine/types/group_change.h"
+#include "common/engine/types/ordered_change.h"
+#include "common/engine/types/stream.h"
 
 #define NOISE_BYTES (1u << 20)
 #define MEMBER_BYTES_MAX 70000u

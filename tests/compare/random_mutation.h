@@ -12,8 +12,8 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
-#include "common/types/list_hints.h"
-#include "common/types/value_type.h"
+#include "common/engine/types/list_hints.h"
+#include "common/engine/types/value_type.h"
 
 struct random_key {
 	char name[8];

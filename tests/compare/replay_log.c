@@ -17,9 +17,9 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
-#include "common/command/batch.h"
-#include "common/types/large.h"
-#include "storaged/apply/evaluate_private.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/types/large.h"
+#include "common/engine/apply/evaluate_private.h"
 #include "tests/support/apply/digest_store.h"
 
 #define SHOWN_BYTES_MAX 600u

@@ -6,10 +6,10 @@
  * KVSTORE_BUILD names the build.
  */
 #include "common/base/check.h"
-#include "common/ipc/apply_message.h"
+#include "common/protocols/workers/apply_message.h"
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
 #include "common/os/clock.h"
 #include "common/worker/settings.h"
 #include "tests/support/apply/log_sample.h"

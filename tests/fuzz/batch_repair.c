@@ -4,9 +4,9 @@
 
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
-#include "common/command/batch.h"
-#include "common/command/batch_format.h"
-#include "common/types/elements.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/batch_format.h"
+#include "common/engine/types/elements.h"
 
 /*
  * Takes a command off the front; false if it is cut short. *version becomes

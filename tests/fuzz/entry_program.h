@@ -7,7 +7,7 @@
 #define TESTS_FUZZ_ENTRY_PROGRAM_H
 
 #include "common/base/arena.h"
-#include "common/lsm/record/entry.h"
+#include "common/engine/lsm/record/entry.h"
 
 struct entry_program {
 	struct arena arena;

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/arithmetic.h"
-#include "frontend/kvctl/s3/age/age_stream.h"
+#include "kvctl/backup/s3/age/age_stream.h"
 #include "tests/fuzz/fuzz.h"
 
 static enum status

@@ -1,7 +1,7 @@
 /* A file of secret keys, or a list of recipients: a public key reads back. */
 #include <string.h>
 
-#include "frontend/kvctl/s3/age/age_key.h"
+#include "kvctl/backup/s3/age/age_key.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

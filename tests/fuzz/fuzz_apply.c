@@ -8,9 +8,9 @@
  */
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
-#include "common/command/batch_format.h"
-#include "common/command/reply.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/command/batch_format.h"
+#include "common/engine/command/reply.h"
+#include "common/engine/apply/apply.h"
 #include "tests/fuzz/batch_repair.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/apply/map_store.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/mem.h"
-#include "common/ipc/apply_message.h"
+#include "common/protocols/workers/apply_message.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

@@ -1,5 +1,5 @@
 /* The applied state of a recovery point: what decodes encodes to the same. */
-#include "storaged/apply/apply.h"
+#include "common/engine/apply/apply.h"
 #include "tests/fuzz/fuzz.h"
 
 int

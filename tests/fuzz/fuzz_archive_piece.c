@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "common/base/text.h"
-#include "common/shard/slot_table.h"
-#include "frontend/kvctl/bucket/archive_piece.h"
-#include "frontend/kvctl/bucket/record_summary.h"
+#include "common/engine/shard/slot_table.h"
+#include "kvctl/backup/bucket/archive_piece.h"
+#include "kvctl/backup/bucket/record_summary.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

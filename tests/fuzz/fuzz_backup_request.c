@@ -1,7 +1,7 @@
 /* A backup request that decodes names no path outside its checkpoint. */
 #include <string.h>
 
-#include "common/ipc/backup_request.h"
+#include "common/protocols/workers/backup_request.h"
 #include "tests/fuzz/fuzz.h"
 
 int

@@ -4,9 +4,9 @@
  * seldom hit.
  */
 #include "common/base/mem.h"
-#include "common/command/batch.h"
-#include "common/command/range_check.h"
-#include "common/command/write_history.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/range_check.h"
+#include "common/engine/command/write_history.h"
 #include "tests/fuzz/batch_repair.h"
 #include "tests/fuzz/fuzz.h"
 

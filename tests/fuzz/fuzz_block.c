@@ -7,9 +7,9 @@
  */
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
-#include "common/lsm/table/block_codec.h"
-#include "common/lsm/table/block_pack.h"
-#include "common/lsm/table/table_block.h"
+#include "common/engine/lsm/table/block_codec.h"
+#include "common/engine/lsm/table/block_pack.h"
+#include "common/engine/lsm/table/table_block.h"
 #include "tests/fuzz/entry_program.h"
 #include "tests/fuzz/fuzz.h"
 

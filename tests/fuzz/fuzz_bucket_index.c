@@ -1,8 +1,8 @@
 /* A backup's index has only safe paths, and survives another encoding. */
 #include <string.h>
 
-#include "common/shard/slot_table.h"
-#include "frontend/kvctl/bucket/bucket_index.h"
+#include "common/engine/shard/slot_table.h"
+#include "kvctl/backup/bucket/bucket_index.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

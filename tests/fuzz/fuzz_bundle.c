@@ -4,7 +4,7 @@
  * right, and changes one byte of what comes of it.
  */
 #include "common/base/mem.h"
-#include "common/command/bundle.h"
+#include "common/engine/command/bundle.h"
 #include "tests/fuzz/batch_repair.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -1,5 +1,5 @@
 /* Replies to CLUSTER NODES: a valid layout has one master for each slot. */
-#include "frontend/kvctl/migration/cluster_layout.h"
+#include "kvctl/migrate/source/cluster_layout.h"
 #include "tests/fuzz/fuzz.h"
 
 int

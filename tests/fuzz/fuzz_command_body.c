@@ -7,9 +7,9 @@
 #include <jansson.h>
 
 #include "common/base/check.h"
-#include "frontend/redis/http/command_body.h"
-#include "frontend/redis/protocol/bridge_format.h"
-#include "frontend/redis/protocol/reply_json.h"
+#include "frontend/http/bridge/command_body.h"
+#include "common/protocols/resp/bridge_format.h"
+#include "common/protocols/resp/reply_json.h"
 #include "tests/fuzz/fuzz.h"
 
 struct comparison {

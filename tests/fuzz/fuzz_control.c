@@ -7,8 +7,8 @@
 
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
-#include "common/lsm/view/control.h"
-#include "common/lsm/view/control_format.h"
+#include "common/engine/lsm/view/control.h"
+#include "common/engine/lsm/view/control_format.h"
 #include "common/os/file_system.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -5,9 +5,9 @@
 #include <jansson.h>
 
 #include "common/base/text.h"
-#include "common/document/document_compact.h"
-#include "common/document/document_print.h"
-#include "common/document/document_value.h"
+#include "common/engine/document/document_compact.h"
+#include "common/engine/document/document_print.h"
+#include "common/engine/document/document_value.h"
 #include "tests/fuzz/fuzz.h"
 
 static json_t *

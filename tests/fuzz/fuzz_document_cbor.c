@@ -1,6 +1,6 @@
 /* Redis's CBOR: whatever is accepted becomes a document in its stored form. */
-#include "common/document/document_cbor.h"
-#include "common/document/document_compact.h"
+#include "common/engine/document/document_cbor.h"
+#include "common/engine/document/document_compact.h"
 #include "tests/fuzz/fuzz.h"
 
 int

@@ -5,10 +5,10 @@
  */
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "common/document/document_compact.h"
-#include "common/document/document_compare.h"
-#include "common/document/document_draft.h"
-#include "common/document/document_edit.h"
+#include "common/engine/document/document_compact.h"
+#include "common/engine/document/document_compare.h"
+#include "common/engine/document/document_draft.h"
+#include "common/engine/document/document_edit.h"
 #include "tests/fuzz/fuzz.h"
 
 #define STEPS_MAX 10000

@@ -5,10 +5,10 @@
  */
 #include "common/base/arena.h"
 #include "common/base/mem.h"
-#include "common/types/chunked_string.h"
-#include "common/types/elements.h"
-#include "common/types/hash_fields.h"
-#include "common/types/packed.h"
+#include "common/engine/types/chunked_string.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/hash_fields.h"
+#include "common/engine/types/packed.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/packed_check.h"
 

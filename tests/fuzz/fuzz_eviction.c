@@ -1,7 +1,7 @@
 /* A node's reports, which encode to equal ones; and a list of size limits. */
 #include <string.h>
 
-#include "common/quota/size_limit.h"
+#include "common/engine/quota/size_limit.h"
 #include "frontend/core/eviction/disk_report.h"
 #include "frontend/core/eviction/node_report.h"
 #include "tests/fuzz/fuzz.h"

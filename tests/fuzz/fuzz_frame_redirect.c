@@ -1,6 +1,6 @@
 /* A redirect that parses names valid slots, and survives a round trip. */
-#include "common/shard/slot_table.h"
-#include "frontend/protocol/frame_slots.h"
+#include "common/engine/shard/slot_table.h"
+#include "common/protocols/binary/frame_slots.h"
 #include "tests/fuzz/fuzz.h"
 
 int

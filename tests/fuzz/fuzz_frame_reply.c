@@ -3,10 +3,10 @@
  * be anything. The items of a list that decodes can be taken, as many as it
  * says, and lie in the frame.
  */
-#include "frontend/protocol/frame_event.h"
-#include "frontend/protocol/frame_export.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_reply.h"
+#include "common/protocols/binary/frame_event.h"
+#include "common/protocols/binary/frame_export.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_reply.h"
 #include "tests/fuzz/fuzz.h"
 
 #define PAYLOAD_BYTES_MAX 100000

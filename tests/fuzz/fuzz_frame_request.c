@@ -3,9 +3,9 @@
  * arrive, the same frames come out; a request that decodes encodes to the same
  * bytes, and its list has as many items as it says.
  */
-#include "common/command/key_space.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/engine/command/key_space.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_request.h"
 #include "tests/fuzz/fuzz.h"
 
 #define PAYLOAD_BYTES_MAX 100000

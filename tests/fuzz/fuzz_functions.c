@@ -1,6 +1,6 @@
 /* The payload of FUNCTION RESTORE, and the stored catalog of libraries. */
-#include "frontend/redis/commands/function_catalog.h"
-#include "frontend/redis/protocol/function_dump.h"
+#include "frontend/redis/commands/scripts/function_catalog.h"
+#include "common/protocols/rdb/function_dump.h"
 #include "tests/fuzz/fuzz.h"
 
 #define CODE_BYTES_MAX 4096

@@ -5,7 +5,7 @@
  */
 #include "common/base/mem.h"
 #include "common/codec/append.h"
-#include "frontend/http/http_assembler.h"
+#include "frontend/http/message/http_assembler.h"
 #include "tests/fuzz/fuzz.h"
 
 static const struct http_limits limits = {

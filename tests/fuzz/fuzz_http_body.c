@@ -6,14 +6,14 @@
  * key can also be written to a field.
  */
 #include "common/base/arena.h"
-#include "common/command/command.h"
+#include "common/engine/command/command.h"
 #include "common/codec/append.h"
-#include "common/types/elements.h"
-#include "frontend/http/http_batch.h"
-#include "frontend/http/http_conditions.h"
-#include "frontend/http/http_edit_body.h"
-#include "frontend/http/http_put.h"
-#include "frontend/http/http_value.h"
+#include "common/engine/types/elements.h"
+#include "frontend/http/writes/http_batch.h"
+#include "frontend/http/message/http_conditions.h"
+#include "frontend/http/writes/http_edit_body.h"
+#include "frontend/http/writes/http_put.h"
+#include "frontend/http/writes/http_value.h"
 #include "tests/fuzz/fuzz.h"
 
 #define NAME "\"value\""

@@ -3,7 +3,7 @@
  * input's first byte says in what pieces they are shown the second time.
  */
 #include "common/base/mem.h"
-#include "frontend/http/http_chunks.h"
+#include "frontend/http/message/http_chunks.h"
 #include "tests/fuzz/fuzz.h"
 
 struct result {

@@ -4,7 +4,7 @@
  * returns continues it.
  */
 #include "frontend/core/store/element_walk.h"
-#include "frontend/http/http_page.h"
+#include "frontend/http/message/http_page.h"
 #include "tests/fuzz/fuzz.h"
 
 #define ELEMENTS 4u

@@ -7,8 +7,8 @@
 #include <stdio.h>
 
 #include "common/base/mem.h"
-#include "frontend/http/http_hosts.h"
-#include "frontend/http/http_target.h"
+#include "frontend/http/message/http_hosts.h"
+#include "frontend/http/message/http_target.h"
 #include "tests/fuzz/fuzz.h"
 
 #define KEY_BYTES_MAX_HERE 200

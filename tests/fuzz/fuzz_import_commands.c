@@ -1,6 +1,6 @@
 /* Commands of Redis, as kvctl import takes them: the same in pieces. */
 #include "common/base/mem.h"
-#include "frontend/kvctl/formats/import_commands.h"
+#include "kvctl/migrate/formats/import_commands.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/import_pieces.h"
 

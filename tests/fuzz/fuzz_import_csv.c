@@ -1,6 +1,6 @@
 /* Tables, as kvctl import takes them: the same in pieces. */
 #include "common/base/mem.h"
-#include "frontend/kvctl/formats/import_csv.h"
+#include "kvctl/migrate/formats/import_csv.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/import_pieces.h"
 

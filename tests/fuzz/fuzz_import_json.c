@@ -1,6 +1,6 @@
 /* Entries in JSON, as kvctl import takes them: the same in pieces. */
 #include "common/base/mem.h"
-#include "frontend/kvctl/formats/import_json.h"
+#include "kvctl/migrate/formats/import_json.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/import_pieces.h"
 

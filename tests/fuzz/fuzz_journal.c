@@ -14,8 +14,8 @@
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
-#include "common/journal/journal.h"
-#include "common/journal/journal_format.h"
+#include "common/engine/journal/journal.h"
+#include "common/engine/journal/journal_format.h"
 #include "tests/fuzz/fuzz.h"
 
 #define SEGMENT_BYTES 8192

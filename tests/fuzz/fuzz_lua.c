@@ -9,7 +9,7 @@
 #include <lua5.1/lualib.h>
 #include <stdio.h>
 
-#include "frontend/workers/script/lua/libraries.h"
+#include "workers/script/lua/libraries.h"
 #include "tests/fuzz/fuzz.h"
 
 static const char check[] =

@@ -2,9 +2,9 @@
  * A step of a move encodes to bytes that decode again, and a shard in any phase
  * applies or refuses it. The first byte is the step, and the second the phase.
  */
-#include "common/move/move_status.h"
-#include "common/shard/move_step.h"
-#include "common/shard/slot_table.h"
+#include "common/engine/move/move_status.h"
+#include "common/engine/shard/move_step.h"
+#include "common/engine/shard/slot_table.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/apply/apply_fixture.h"
 

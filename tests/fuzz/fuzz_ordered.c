@@ -8,10 +8,10 @@
 
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
-#include "common/types/elements.h"
-#include "common/types/group_change.h"
-#include "common/types/large.h"
-#include "common/types/ordered_change.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/group_change.h"
+#include "common/engine/types/large.h"
+#include "common/engine/types/ordered_change.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/apply/apply_fixture.h"
 

@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "common/base/buffer.h"
-#include "common/command/limits.h"
-#include "common/types/elements.h"
-#include "frontend/kvctl/formats/import_rdb.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_request.h"
-#include "frontend/search/transfer/index_script.h"
+#include "common/base/limits.h"
+#include "common/engine/types/elements.h"
+#include "kvctl/migrate/formats/import_rdb.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_request.h"
+#include "common/protocols/search/index_script.h"
 #include "tests/fuzz/fuzz.h"
 
 #define NOW_MS UINT64_C(1000000000000)

@@ -3,8 +3,8 @@
  * record of a store.
  */
 #include "config/validation.h"
-#include "packaging/redis/store_record.h"
-#include "packaging/redis/users.h"
+#include "workers/launcher/store_record.h"
+#include "workers/launcher/users.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

@@ -5,8 +5,8 @@
  */
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
-#include "common/command/reply.h"
-#include "common/command/reply_format.h"
+#include "common/engine/command/reply.h"
+#include "common/engine/command/reply_format.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

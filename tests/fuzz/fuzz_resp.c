@@ -5,7 +5,7 @@
  */
 #include "common/base/mem.h"
 #include "common/codec/append.h"
-#include "frontend/redis/protocol/resp_parser.h"
+#include "common/protocols/resp/resp_parser.h"
 #include "tests/fuzz/fuzz.h"
 
 #define BULK_BYTES_MAX 5000

@@ -5,8 +5,8 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
-#include "frontend/kvctl/migration/redis_reply.h"
-#include "frontend/redis/protocol/resp_reply.h"
+#include "common/client/redis/redis_reply.h"
+#include "common/protocols/resp/resp_reply.h"
 #include "tests/fuzz/fuzz.h"
 
 #define PREFIX_BYTES_MAX 64

@@ -1,7 +1,7 @@
 /* A restore record that decodes has a plan that is safe to print. */
 #include <ctype.h>
 
-#include "frontend/kvctl/shard/restore_record.h"
+#include "kvctl/shard/restore_record.h"
 #include "tests/fuzz/fuzz.h"
 
 int

@@ -1,10 +1,10 @@
 /* An HTTP response decodes the same in pieces, and its refusal is printable. */
 #include "common/base/arithmetic.h"
 #include "common/base/text.h"
-#include "frontend/kvctl/s3/s3_credentials.h"
-#include "frontend/kvctl/s3/s3_location.h"
-#include "frontend/kvctl/s3/s3_refusal.h"
-#include "frontend/kvctl/s3/s3_response.h"
+#include "kvctl/backup/s3/s3_credentials.h"
+#include "kvctl/backup/s3/s3_location.h"
+#include "kvctl/backup/s3/s3_refusal.h"
+#include "kvctl/backup/s3/s3_response.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

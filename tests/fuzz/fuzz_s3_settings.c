@@ -2,10 +2,10 @@
 #include <string.h>
 
 #include "common/base/text.h"
-#include "frontend/kvctl/s3/s3_credentials.h"
-#include "frontend/kvctl/s3/s3_location.h"
-#include "frontend/kvctl/s3/s3_process.h"
-#include "frontend/kvctl/s3/s3_profile.h"
+#include "kvctl/backup/s3/s3_credentials.h"
+#include "kvctl/backup/s3/s3_location.h"
+#include "kvctl/backup/s3/s3_process.h"
+#include "kvctl/backup/s3/s3_profile.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

@@ -1,5 +1,5 @@
 /* A page of an S3 listing: each of its objects can be found by its key. */
-#include "frontend/kvctl/s3/s3_xml.h"
+#include "kvctl/backup/s3/s3_xml.h"
 #include "tests/fuzz/fuzz.h"
 
 int

@@ -1,7 +1,7 @@
 /* The state of the last save, and the rules for automatic saves. */
 #include "common/base/check.h"
 #include "common/codec/save_rules.h"
-#include "common/ipc/save_state.h"
+#include "common/protocols/workers/save_state.h"
 #include "tests/fuzz/fuzz.h"
 
 int

@@ -1,10 +1,10 @@
 /* The payloads of SCRIPT. A request that decodes encodes to the same bytes. */
 #include "common/codec/append.h"
-#include "common/command/key_space.h"
-#include "common/ipc/script_change.h"
-#include "common/ipc/script_counts.h"
-#include "common/ipc/script_message.h"
-#include "frontend/redis/commands/scan_cursor.h"
+#include "common/engine/command/key_space.h"
+#include "common/protocols/workers/script_change.h"
+#include "common/protocols/workers/script_counts.h"
+#include "common/protocols/workers/script_message.h"
+#include "frontend/redis/commands/keys/scan_cursor.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

@@ -4,7 +4,7 @@
  * stored definition, and as a request to the indexer.
  */
 #include "common/base/text.h"
-#include "common/document/document_compact.h"
+#include "common/engine/document/document_compact.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/search/small_index.h"
 

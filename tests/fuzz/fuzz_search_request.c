@@ -5,12 +5,12 @@
  * a reply, which may be malformed.
  */
 #include "common/base/text.h"
-#include "common/document/document_compact.h"
-#include "common/document/document_value.h"
-#include "frontend/http/http_json.h"
-#include "frontend/redis/http/command_body.h"
-#include "frontend/search/request/json_hits.h"
-#include "frontend/search/request/json_query.h"
+#include "common/engine/document/document_compact.h"
+#include "common/engine/document/document_value.h"
+#include "frontend/http/writes/http_json.h"
+#include "frontend/http/bridge/command_body.h"
+#include "common/protocols/search/json_hits.h"
+#include "common/protocols/search/json_query.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/search/small_index.h"
 

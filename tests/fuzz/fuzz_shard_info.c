@@ -1,7 +1,7 @@
 /* A slot table encodes to the same bytes, and a map of a row has every slot. */
-#include "common/shard/shard_message.h"
-#include "common/shard/shard_report.h"
-#include "common/shard/slot_sizes.h"
+#include "common/engine/shard/shard_message.h"
+#include "common/engine/shard/shard_report.h"
+#include "common/engine/shard/slot_sizes.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

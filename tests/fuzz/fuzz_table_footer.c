@@ -4,8 +4,8 @@
  * bytes of the input are the size of the file in steps, or none.
  */
 #include "common/base/mem.h"
-#include "common/lsm/table/table_footer.h"
-#include "common/lsm/table/table_summary.h"
+#include "common/engine/lsm/table/table_footer.h"
+#include "common/engine/lsm/table/table_summary.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/table_repair.h"
 #include "tests/support/formats/table_sample.h"

@@ -11,7 +11,7 @@
 #include "common/codec/integer.h"
 #include "common/codec/json_text.h"
 #include "config/value.h"
-#include "frontend/http/http_ttl.h"
+#include "frontend/http/message/http_ttl.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

@@ -2,8 +2,8 @@
  * The state of a timeline in the first layout, as it is and with the right
  * hash. The segments of a state that decodes can be linked.
  */
-#include "frontend/kvctl/bucket/piece_chain.h"
-#include "frontend/kvctl/bucket/timeline_segments.h"
+#include "kvctl/backup/bucket/piece_chain.h"
+#include "kvctl/backup/bucket/timeline_segments.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "frontend/access/user.h"
+#include "common/protocols/access/user.h"
 #include "tests/fuzz/fuzz.h"
 
 static void

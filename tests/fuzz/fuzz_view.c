@@ -6,7 +6,7 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
-#include "common/lsm/view/view_description.h"
+#include "common/engine/lsm/view/view_description.h"
 #include "tests/fuzz/fuzz.h"
 
 #define OFFSET_NUMBER 32

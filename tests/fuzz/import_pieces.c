@@ -2,8 +2,8 @@
 
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
-#include "common/command/limits.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/base/limits.h"
+#include "common/protocols/binary/frame_request.h"
 #include "tests/fuzz/fuzz.h"
 
 /* Notes what was found, as the frame that would be sent. */

@@ -7,7 +7,7 @@
 #define TESTS_FUZZ_IMPORT_PIECES_H
 
 #include "common/base/slice.h"
-#include "frontend/kvctl/formats/import_item.h"
+#include "kvctl/migrate/formats/import_item.h"
 
 #define IMPORT_PIECES_NOW_MS UINT64_C(1800000000000)
 

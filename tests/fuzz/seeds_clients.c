@@ -1,11 +1,11 @@
 #include <string.h>
 
 #include "common/codec/append.h"
-#include "frontend/access/user.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_event.h"
-#include "frontend/protocol/frame_reply.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/protocols/access/user.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_event.h"
+#include "common/protocols/binary/frame_reply.h"
+#include "common/protocols/binary/frame_request.h"
 #include "tests/fuzz/seeds.h"
 
 static void

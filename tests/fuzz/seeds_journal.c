@@ -1,7 +1,7 @@
 #include <stdio.h>
 
 #include "common/base/check.h"
-#include "common/journal/journal.h"
+#include "common/engine/journal/journal.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
 #include "tests/fuzz/fuzz.h"

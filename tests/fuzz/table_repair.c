@@ -2,7 +2,7 @@
 
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
-#include "common/lsm/table/table_footer.h"
+#include "common/engine/lsm/table/table_footer.h"
 
 #define OFFSET_STORE_ID 8
 #define OFFSET_FILE_SIZE 24

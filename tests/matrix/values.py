@@ -19,8 +19,8 @@ STORED_AS = {"hll": "string", "geo": "zset", "lex": "zset", "timed": "hash",
 SIZES = ("inline", "full", "over", "large", "huge", "sparse")
 DEADLINE_MS = 4102444800000
 
-# From common/types/FORMAT.md: the bytes that the elements of an inline value
-# may have, and the bytes of an element besides its member and number.
+# From common/engine/types/FORMAT.md: the bytes that the elements of an inline
+# value may have, and the bytes of an element besides its member and number.
 INLINE_BYTES = {"hash": 2046, "set": 2046, "list": 2040, "zset": 2040,
                 "stream": 2040 - 22}
 ELEMENT_OVERHEAD = {"hash": 2, "set": 1, "list": 1, "zset": 9, "stream": 19}

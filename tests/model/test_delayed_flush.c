@@ -5,8 +5,8 @@
 #include <stdio.h>
 
 #include "common/log/log.h"
-#include "common/types/ordered_change.h"
-#include "common/types/sorted_set.h"
+#include "common/engine/types/ordered_change.h"
+#include "common/engine/types/sorted_set.h"
 #include "tests/support/engine/engine_driver.h"
 #include "tests/support/engine/store_folders.h"
 #include "tests/support/suite.h"

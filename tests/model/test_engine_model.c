@@ -9,8 +9,8 @@
 #include <stdlib.h>
 
 #include "common/base/mem.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
 #include "tests/support/engine/engine_driver.h"
 #include "tests/support/engine/store_folders.h"
 #include "tests/support/suite.h"

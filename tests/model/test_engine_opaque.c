@@ -4,13 +4,13 @@
  */
 #include <string.h>
 
-#include "common/feed/feed_reader.h"
+#include "common/engine/feed/feed_reader.h"
 #include "common/log/log.h"
-#include "common/lsm/view/view_largest.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_largest.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
-#include "common/types/chunked_string.h"
+#include "common/engine/types/chunked_string.h"
 #include "storaged/inspect/data_folder.h"
 #include "storaged/inspect/db_check.h"
 #include "storaged/inspect/db_dump.h"

@@ -9,8 +9,8 @@
 
 #include "common/base/mem.h"
 #include "common/log/log.h"
-#include "common/lsm/view/memtable_place.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/memtable_place.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/path.h"
 #include "storaged/tree/tree.h"
 #include "tests/support/engine/engine_driver.h"

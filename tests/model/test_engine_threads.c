@@ -12,8 +12,8 @@
 
 #include "common/base/check.h"
 #include "common/base/rng.h"
-#include "common/command/batch.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "storaged/engine.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/command/key_space.h"
-#include "common/feed/feed_reader.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/feed/feed_reader.h"
 #include "common/os/path.h"
 #include "tests/support/engine/engine_driver.h"
 #include "tests/support/engine/store_folders.h"

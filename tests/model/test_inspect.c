@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "common/codec/checksum.h"
-#include "common/command/key_space.h"
+#include "common/engine/command/key_space.h"
 #include "common/os/file.h"
-#include "common/types/elements.h"
-#include "common/types/large.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/large.h"
 #include "storaged/inspect/data_folder.h"
 #include "storaged/inspect/db_check.h"
 #include "storaged/inspect/db_dump.h"

@@ -13,9 +13,9 @@
 #include "common/base/check.h"
 #include "common/base/rng.h"
 #include "common/codec/integer.h"
-#include "common/command/key_space.h"
-#include "common/types/elements.h"
-#include "common/types/large.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/large.h"
 #include "tests/support/apply/apply_fixture.h"
 #include "tests/support/suite.h"
 

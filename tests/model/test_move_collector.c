@@ -3,9 +3,9 @@
  * move. Applying spares the same values (R14 in test_move_rules.c), so a wrong
  * proposal would be repeated, and counted, in every round.
  */
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "frontend/core/collector/field_scan.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/key_reader.h"
 #include "tests/support/move/move_contents.h"
 #include "tests/support/move/move_world.h"
 #include "tests/support/suite.h"

@@ -14,8 +14,8 @@
 #include <stdlib.h>
 
 #include "common/log/log.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/types/large.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/types/large.h"
 #include "tests/support/move/move_contents.h"
 #include "tests/support/move/move_snapshots.h"
 #include "tests/support/suite.h"

@@ -9,11 +9,11 @@
 
 #include "common/base/mem.h"
 #include "common/codec/append.h"
-#include "common/command/limits.h"
+#include "common/base/limits.h"
 #include "common/log/log.h"
-#include "common/move/move_round.h"
-#include "common/types/elements.h"
-#include "common/types/large.h"
+#include "common/engine/move/move_round.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/large.h"
 #include "tests/support/move/move_world.h"
 #include "tests/support/suite.h"
 

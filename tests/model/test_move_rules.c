@@ -1,12 +1,12 @@
 /*
- * test_move_rules - for each rule of common/move/README.md that concerns
+ * test_move_rules - for each rule of common/engine/move/README.md that concerns
  * safety, an order of events in which a move goes wrong without it.
  */
 #include <stdio.h>
 
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
-#include "common/types/elements.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
+#include "common/engine/types/elements.h"
 #include "tests/support/move/move_contents.h"
 #include "tests/support/move/move_snapshots.h"
 #include "tests/support/suite.h"

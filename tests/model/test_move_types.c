@@ -1,6 +1,6 @@
 /*
  * test_move_types - the two invariants on which a move relies, for every type
- * (common/move/README.md, "The interface to the types").
+ * (common/engine/move/README.md, "The interface to the types").
  */
 #include "tests/support/apply/apply_fixture.h"
 #include "tests/support/move/move_contents.h"

@@ -1,14 +1,14 @@
 /*
- * test_restore_plan - checks the rule of frontend/kvctl/restore/README.md on
+ * test_restore_plan - checks the rule of kvctl/backup/restore/README.md on
  * random pasts. A failure prints the past, and the TEST_SEED that repeats it.
  */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "common/base/arithmetic.h"
-#include "frontend/kvctl/restore/history.h"
-#include "frontend/kvctl/restore/prune_spare.h"
-#include "frontend/kvctl/restore/restore_offers.h"
+#include "kvctl/backup/restore/history.h"
+#include "kvctl/backup/restore/prune_spare.h"
+#include "kvctl/backup/restore/restore_offers.h"
 #include "tests/support/restore/past_survey.h"
 #include "tests/support/suite.h"
 

@@ -6,7 +6,7 @@
  */
 #include <errno.h>
 
-#include "common/command/sequence_jump.h"
+#include "common/engine/command/sequence_jump.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
 #include "storaged/bootstrap/rewound.h"

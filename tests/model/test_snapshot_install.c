@@ -10,7 +10,7 @@
 
 #include "common/base/mem.h"
 #include "common/log/log.h"
-#include "common/lsm/table/table_renumber.h"
+#include "common/engine/lsm/table/table_renumber.h"
 #include "common/os/file.h"
 #include "storaged/adoption/adoption.h"
 #include "tests/support/disk/fault_file_system.h"

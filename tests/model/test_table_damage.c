@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "common/log/log.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "tests/support/engine/engine_driver.h"
 #include "tests/support/engine/store_folders.h"
 #include "tests/support/suite.h"

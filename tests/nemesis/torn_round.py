@@ -35,7 +35,8 @@ QUIET_S = (0.3, 1.5)  # before a fault
 FAULT_S = (0.5, 3)
 # How far the end of a time to live may be from where clients expect it: a
 # clock that is believed may jump by 1 s, and run an eighth too fast or slow
-# (common/command/stamp.h); time goes on in steps of 0.5 s when nobody writes.
+# (common/engine/command/stamp.h); time goes on in steps of 0.5 s when nobody
+# writes.
 EARLY_MS, LATE_MS = 1500, 2500
 RECOVERY_S = 180  # for starting, recovering and judging, on a busy machine
 

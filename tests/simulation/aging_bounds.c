@@ -7,10 +7,10 @@
 #include <sys/stat.h>
 
 #include "common/base/arithmetic.h"
-#include "common/lsm/table/table_builder.h"
-#include "common/lsm/view/view_description.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/lsm/table/table_builder.h"
+#include "common/engine/lsm/view/view_description.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
 #include "common/os/file_tree.h"
 #include "common/store/store_layout.h"
 #include "tests/support/suite.h"

@@ -7,9 +7,9 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/codec/integer.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/types/elements.h"
-#include "common/types/ordered_change.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/ordered_change.h"
 #include "tests/support/suite.h"
 
 #define KEY_BYTES 24

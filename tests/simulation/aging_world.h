@@ -11,7 +11,7 @@
 #define TESTS_SIMULATION_AGING_WORLD_H
 
 #include "common/base/rng.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "storaged/engine.h"
 #include "tests/support/engine/manual_clock.h"
 #include "tests/support/engine/store_folders.h"

@@ -6,8 +6,8 @@
 #define TESTS_SUPPORT_PACKED_CHECK_H
 
 #include "common/base/arena.h"
-#include "common/types/members.h"
-#include "common/types/packed.h"
+#include "common/engine/types/members.h"
+#include "common/engine/types/packed.h"
 
 /* Checks the size, the count, and that the members are unique. */
 static inline bool

@@ -17,14 +17,14 @@ OLDER_FILES = """
     tests/support/ipc/ipc_peer.c tests/torture/ext4_cuts.c
     tests/unit/common/executor/test_executor.c tests/unit/common/ipc/test_ipc.c
     tests/unit/common/ipc/test_ipc_close.c
-    tests/unit/frontend/kvctl/test_kvctl.c
+    tests/unit/kvctl/test_kvctl.c
     tests/unit/replicator/transport/test_tcp_transport.c""".split()
 USLEEP = re.compile(r"\busleep\(")
 # A test's preloaded library may need these calls themselves.
 OTHER_SLEEP = re.compile(
     r"(?<![\w.>])((clock_)?nanosleep|(thrd_|nng_m)?sleep)\((?!\))"
     r"|\bpoll\(\s*NULL|\bselect\(\s*0,")
-WORKER_HEADER = re.compile(r'^#include "(frontend/workers/\w+/)', re.M)
+WORKER_HEADER = re.compile(r'^#include "(workers/\w+/)', re.M)
 
 
 def findings(path: str, text: str) -> Iterator[tuple[int, str]]:

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/codec/checksum.h"
-#include "frontend/access/secret.h"
+#include "common/protocols/access/secret.h"
 
 /* The digits of a text's hash, and the row where they belong. */
 static size_t

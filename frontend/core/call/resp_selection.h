@@ -2,7 +2,7 @@
  * resp_selection - one page of a SCAN in hash order, and its next cursor.
  *
  * This kind of iteration needs no state besides its cursor. SCAN uses it where
- * it cannot store a cursor (frontend/redis/commands/resp_scan.c).
+ * it cannot store a cursor (frontend/redis/commands/keys/resp_scan.c).
  *
  * The position of a key is the upper 53 bits of its hash, so a client can keep
  * it in a double. A call with cursor C passes over all keys, and selects those

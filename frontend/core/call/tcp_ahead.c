@@ -1,9 +1,9 @@
 #include "frontend/core/call/tcp_ahead.h"
 
 #include "common/codec/integer.h"
-#include "frontend/protocol/frame.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/core/store/tcp_store.h"
+#include "common/protocols/binary/frame.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/engine/reader/tcp_store.h"
 
 /* "*2\r\n$3\r\nGET\r\n$" */
 #define RESP_HEAD_BYTES 14

@@ -1,7 +1,7 @@
 #include "frontend/core/call/tcp_call.h"
 
-#include "common/lsm/view/view_largest.h"
-#include "common/shard/slot_sizes.h"
+#include "common/engine/lsm/view/view_largest.h"
+#include "common/engine/shard/slot_sizes.h"
 #include "frontend/core/call/resp_selection.h"
 #include "frontend/core/call/task_snapshot.h"
 

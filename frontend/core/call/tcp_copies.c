@@ -3,13 +3,13 @@
 #include "common/base/arithmetic.h"
 #include "common/codec/checksum.h"
 #include "common/codec/hash_table.h"
-#include "common/command/read.h"
-#include "common/types/chunked_string.h"
-#include "common/types/elements.h"
-#include "common/types/large.h"
-#include "common/types/ordered_change.h"
-#include "common/types/tree_splice.h"
-#include "frontend/core/store/value_view.h"
+#include "common/engine/command/read.h"
+#include "common/engine/types/chunked_string.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/large.h"
+#include "common/engine/types/ordered_change.h"
+#include "common/engine/types/tree_splice.h"
+#include "common/engine/reader/value_view.h"
 
 struct tcp_size {
 	uint64_t hash; /* of the key and its database */

@@ -11,7 +11,7 @@
 #include <stddef.h>
 
 #include "common/base/status.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 
 struct tcp_store;
 

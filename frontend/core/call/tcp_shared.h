@@ -7,10 +7,10 @@
 
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/protocols/binary/frame_request.h"
 #include "frontend/core/call/tcp_call.h"
 #include "frontend/core/call/tcp_copies.h"
-#include "frontend/core/store/tcp_reader.h"
+#include "common/engine/reader/tcp_reader.h"
 
 extern const struct session_protocol binary_protocol;
 extern const struct session_protocol redis_protocol;

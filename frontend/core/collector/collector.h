@@ -1,5 +1,6 @@
 /*
- * collector - frees the space of deleted large values (common/types/large.h).
+ * collector - frees the space of deleted large values
+ * (common/engine/types/large.h).
  *
  * Deleting a large value deletes only its metadata entry. One worker on the
  * leader deletes the other entries with ordinary writes, which the store checks

@@ -1,13 +1,13 @@
 #include "frontend/core/collector/field_scan.h"
 
 #include "common/base/check.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
-#include "common/shard/slot_table.h"
-#include "common/types/field_change.h"
-#include "common/types/hash_fields.h"
-#include "frontend/core/store/buckets.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
+#include "common/engine/shard/slot_table.h"
+#include "common/engine/types/field_change.h"
+#include "common/engine/types/hash_fields.h"
+#include "common/engine/reader/buckets.h"
+#include "common/engine/reader/key_reader.h"
 
 /* storaged applies a round in about 10 ms, while other writes wait. */
 #define ROUND_FIELDS_MAX 1024u

@@ -1,6 +1,7 @@
 /*
  * field_scan - finds the hashes with expired fields, and builds the RECLAIM
- * commands that delete those (common/types/FORMAT.md, "Field deadlines").
+ * commands that delete those (common/engine/types/FORMAT.md, "Field
+ * deadlines").
  *
  * This is the active expiry cycle of Redis, but it needs no sampling: each hash
  * with deadlines has an entry in a schedule that is sorted by time. The scan

@@ -1,6 +1,7 @@
 /*
  * garbage_scan - finds the entries of large values that no key owns any more,
- * and builds the commands that delete them (common/types/FORMAT.md, "COLLECT").
+ * and builds the commands that delete them (common/engine/types/FORMAT.md,
+ * "COLLECT").
  *
  * Every large value has an entry in the list of due times. A scan goes through
  * that list in rounds of bounded work. It waits for the disk, so it belongs on
@@ -17,7 +18,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 
 struct garbage_scan;
 struct key_reader;

@@ -1,7 +1,7 @@
 #include "frontend/core/eviction/deadline_feed.h"
 
 #include "common/base/buffer.h"
-#include "common/feed/feed_reader.h"
+#include "common/engine/feed/feed_reader.h"
 
 void
 deadline_feed_init(struct deadline_feed *feed, const char *runtime_directory)

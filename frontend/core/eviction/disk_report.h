@@ -3,7 +3,7 @@
  * be lost. All integers are little-endian. Later releases may append fields.
  *
  *     u64  the voter's id, which is not 0
- *     u8   the bits of enum disk_signal (common/quota/disk_signals.h)
+ *     u8   the bits of enum disk_signal (common/engine/quota/disk_signals.h)
  *     u64  the evictable bytes of each cache that it has room for; 0: any
  *
  * Threads  Pure.

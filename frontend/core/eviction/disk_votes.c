@@ -1,7 +1,7 @@
 #include "frontend/core/eviction/disk_votes.h"
 
 #include "common/base/arithmetic.h"
-#include "common/quota/disk_signals.h"
+#include "common/engine/quota/disk_signals.h"
 
 /*
  * A minority delays writes for one part in this many of limits.park_timeout at

@@ -1,5 +1,6 @@
 /*
- * evictor - keeps evicting databases at their size (common/quota/README.md).
+ * evictor - keeps evicting databases at their size
+ * (common/engine/quota/README.md).
  *
  * One worker of each node has an evictor. It records the uses of keys
  * (use_history.h), and exchanges them with the other members

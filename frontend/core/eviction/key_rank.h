@@ -9,8 +9,8 @@
 
 #include <stdint.h>
 
-#include "common/quota/ranking.h"
-#include "frontend/core/uses/read_times.h"
+#include "common/engine/quota/ranking.h"
+#include "common/engine/reader/read_times.h"
 
 /*
  * LFU grades the keys. The grade 0 is that of a key without a known use that is

@@ -17,7 +17,7 @@
 #include <stddef.h>
 
 #include "common/base/slice.h"
-#include "common/command/key_space.h"
+#include "common/engine/command/key_space.h"
 
 #define LASTING_RANGES_MAX 32768u
 #define LASTING_BYTES_MAX (4u << 20)

@@ -3,10 +3,10 @@
 #include <stdio.h>
 
 #include "common/base/check.h"
-#include "common/command/batch.h"
-#include "common/command/system_keys.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/system_keys.h"
 #include "frontend/core/eviction/quota_keys.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/key_reader.h"
 
 static enum status
 add_check(struct key_reader *reader, const char *key,

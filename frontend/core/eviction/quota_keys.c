@@ -1,11 +1,11 @@
 #include "frontend/core/eviction/quota_keys.h"
 
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_sample.h"
-#include "common/lsm/view/view_scan.h"
-#include "common/quota/key_size.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_sample.h"
+#include "common/engine/lsm/view/view_scan.h"
+#include "common/engine/quota/key_size.h"
 #include "frontend/core/eviction/lasting_run.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/key_reader.h"
 
 #define STEPS_MAX 65536u
 

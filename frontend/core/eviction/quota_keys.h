@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "common/quota/size_limit.h"
+#include "common/engine/quota/size_limit.h"
 
 struct key_reader;
 struct lasting_ranges;

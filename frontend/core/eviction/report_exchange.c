@@ -1,6 +1,6 @@
 #include "frontend/core/eviction/report_exchange.h"
 
-#include "common/quota/access_log.h"
+#include "common/engine/quota/access_log.h"
 #include "frontend/core/messaging/messages.h"
 
 #define NODE_CHANNEL MESSAGES_OWN_PREFIX "caches"

@@ -4,7 +4,7 @@
  *
  * Every member collects the keys that the others have used (node_report.h). It
  * also counts the reports about disks (disk_votes.h), and passes the decision
- * to its own workers (common/quota/disk_signals.h).
+ * to its own workers (common/engine/quota/disk_signals.h).
  *
  * Threads    All on the loop's thread.
  */

@@ -3,13 +3,13 @@
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/codec/checksum.h"
-#include "common/command/batch.h"
-#include "common/command/event_label.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/quota/access_log.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/event_label.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/quota/access_log.h"
 #include "frontend/core/eviction/frequent_keys.h"
-#include "frontend/core/uses/read_times.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/read_times.h"
+#include "common/engine/reader/key_reader.h"
 
 /*
  * The constants below are design choices; none was measured on its own.

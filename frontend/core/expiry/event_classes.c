@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-#include "common/command/key_space.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/key_reader.h"
 
 /* Of enum event_class, from its lowest bit on. */
 static const char letters[] = "KEg$lshzxetmdn";

@@ -10,7 +10,7 @@
 
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "common/feed/change.h"
+#include "common/engine/feed/change.h"
 
 struct front;
 

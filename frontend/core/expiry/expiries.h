@@ -5,7 +5,7 @@
  * are enabled (event_classes.h), one worker on the leader follows the change
  * feed, and maintains an index of deadlines with ordinary writes
  * (expiry_index.h). When a deadline has passed, it writes CHANGE_EXPIRED_KEY
- * (common/feed/change.h), which appears in the feed of every node.
+ * (common/engine/feed/change.h), which appears in the feed of every node.
  *
  * The index is valid at the feed cursor up to which changes were followed. Both
  * are written atomically, on the condition that the saved cursor is still the

@@ -5,8 +5,8 @@
 #include "common/base/check.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
-#include "common/command/system_keys.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/command/system_keys.h"
+#include "common/engine/lsm/view/view_scan.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/write_client/write_submit.h"
 

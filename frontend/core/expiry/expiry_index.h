@@ -24,9 +24,9 @@
 #include "common/base/buffer.h"
 #include "common/base/status.h"
 #include "common/codec/hash_table.h"
-#include "common/command/batch.h"
-#include "common/command/key_space.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/reader/key_reader.h"
 
 #define EXPIRY_PARTS_MAX 3u
 #define EXPIRY_KEYS_MAX 2048u

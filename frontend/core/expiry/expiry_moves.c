@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "common/base/mem.h"
-#include "common/feed/change.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/shard/slot_handover.h"
-#include "common/shard/slot_table.h"
+#include "common/engine/feed/change.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/shard/slot_handover.h"
+#include "common/engine/shard/slot_table.h"
 #include "frontend/core/expiry/expiry_index.h"
 #include "frontend/core/expiry/expiry_rebuild.h"
 

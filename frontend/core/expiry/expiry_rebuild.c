@@ -1,8 +1,8 @@
 #include "frontend/core/expiry/expiry_rebuild.h"
 
-#include "common/feed/change.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/shard/slot_set.h"
+#include "common/engine/feed/change.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/shard/slot_set.h"
 #include "frontend/core/expiry/expiry_index.h"
 
 void

@@ -1,10 +1,10 @@
 #include "frontend/core/password/open_users.h"
 
 #include "common/base/text.h"
-#include "common/lsm/view/view_reader.h"
-#include "frontend/access/user.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/protocols/access/user.h"
 #include "frontend/core/password/user_scan.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/key_reader.h"
 
 #define MORE ", ..."
 

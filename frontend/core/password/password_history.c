@@ -1,9 +1,9 @@
 #include "frontend/core/password/password_history.h"
 
 #include "common/codec/append.h"
-#include "common/command/system_keys.h"
-#include "frontend/access/secret.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/command/system_keys.h"
+#include "common/protocols/access/secret.h"
+#include "common/engine/reader/key_reader.h"
 
 /* An outdated node with a changed setting computes a hash for each. */
 #define PASSWORDS_MAX 8

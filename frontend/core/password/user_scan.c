@@ -1,10 +1,10 @@
 #include "frontend/core/password/user_scan.h"
 
 #include "common/base/text.h"
-#include "common/command/system_keys.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/command/system_keys.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
+#include "common/engine/reader/key_reader.h"
 
 static const struct view_scan_limits limits = {.entries_max = 256,
     .bytes_max = 256u << 10,

@@ -9,7 +9,7 @@
 #define FRONTEND_CORE_SESSION_COMMITS_H
 
 #include "common/base/attributes.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/reservations.h"
 #include "frontend/write_client/write_client.h"

@@ -1,10 +1,10 @@
 #include "frontend/core/session/drain_credit.h"
 
 #include "common/base/arithmetic.h"
-#include "common/command/growth.h"
+#include "common/engine/command/growth.h"
 #include "common/os/clock.h"
-#include "common/types/elements.h"
-#include "common/types/group_change.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/group_change.h"
 #include "frontend/core/session/pop_ledger.h"
 #include "frontend/core/store/queue_probe.h"
 

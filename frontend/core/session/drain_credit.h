@@ -1,7 +1,7 @@
 /*
  * drain_credit - decides whether a write drains a queue, by what it really
- * changes. common/command/growth.h judges commands alone; a write that it
- * refuses gets a second chance here, once a script worker has evaluated it.
+ * changes. common/engine/command/growth.h judges commands alone; a write that
+ * it refuses gets a second chance here, once a script worker has evaluated it.
  *
  * A write is covered by its own removals, or follows up on an earlier removal:
  *
@@ -18,8 +18,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/command/batch.h"
-#include "common/ipc/script_change.h"
+#include "common/engine/command/batch.h"
+#include "common/protocols/workers/script_change.h"
 
 struct pop_ledger;
 

@@ -4,7 +4,7 @@
 
 #include "common/base/mem.h"
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/session_stop.h"

@@ -13,13 +13,13 @@
 #include "common/ipc/password_state.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
 #include "common/os/clock.h"
 #include "common/worker/settings.h"
-#include "frontend/access/user_change.h"
+#include "common/protocols/access/user_change.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/key_reader.h"
 #include "frontend/core/session/session.h"
 
 /* Matches no state of the store, and so forces a lookup. */

@@ -2,9 +2,10 @@
  * identity - the user that a session is authenticated as, and its current
  * rights.
  *
- * Users are entries of the store (frontend/access/user.h), read in place.
- * Rights are checked again whenever the store has changed, so an ACL change
- * takes effect as soon as this node applies it, also for open connections.
+ * Users are entries of the store (common/protocols/access/user.h), read in
+ * place. Rights are checked again whenever the store has changed, so an ACL
+ * change takes effect as soon as this node applies it, also for open
+ * connections.
  *
  * If `auth.access` is `users`, a client must log in, unless the user "default"
  * needs no password or the client's certificate names a user. In the other
@@ -26,8 +27,8 @@
 
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "frontend/access/secret.h"
-#include "frontend/access/user.h"
+#include "common/protocols/access/secret.h"
+#include "common/protocols/access/user.h"
 #include "frontend/core/auth/passwords.h"
 
 #define IDENTITY_KNOWN_MAX 256u

@@ -2,11 +2,11 @@
 
 #include "common/base/arithmetic.h"
 #include "common/os/file_system.h"
-#include "common/quota/key_size.h"
-#include "common/quota/usage_page.h"
-#include "common/shard/move_step.h"
+#include "common/engine/quota/key_size.h"
+#include "common/engine/quota/usage_page.h"
+#include "common/engine/shard/move_step.h"
 #include "common/worker/settings.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/key_reader.h"
 #include "frontend/core/worker/front.h"
 
 #define RESERVE_DIVISOR 10

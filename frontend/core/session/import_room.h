@@ -16,8 +16,8 @@ struct front;
 uint64_t import_room_bytes(const struct front *front);
 
 /*
- * Returns true if the entries of a piece (common/shard/move_step.h) fit. Near
- * the size limit it looks their keys up, and may wait for the disk.
+ * Returns true if the entries of a piece (common/engine/shard/move_step.h) fit.
+ * Near the size limit it looks their keys up, and may wait for the disk.
  */
 bool import_room_admits(const struct front *front, struct slice entries);
 

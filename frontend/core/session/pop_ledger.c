@@ -5,10 +5,10 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
-#include "common/command/key_space.h"
+#include "common/engine/command/key_space.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
-#include "common/quota/shared_file.h"
+#include "common/os/shared_file.h"
 
 /* A pop is its size, followed by this many bits for its database. */
 #define DATABASE_BITS 8

@@ -4,15 +4,15 @@
 
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
-#include "common/shard/slot_table.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
+#include "common/engine/shard/slot_table.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/session_stop.h"
 #include "frontend/core/store/cold_reads.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/key_reader.h"
 #include "frontend/write_client/write_submit.h"
 
 /* The size of a group bounds how long other writes wait. */
@@ -31,7 +31,7 @@ struct prefix_delete {
 	struct buffer start; /* of the next page */
 	struct buffer end;
 	uint8_t database;
-	int slot; /* of the prefix: common/shard/slot.h */
+	int slot; /* of the prefix: common/engine/shard/slot.h */
 	bool is_last; /* the last page was read */
 	uint64_t count;
 	/* Once started: */

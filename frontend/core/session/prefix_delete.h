@@ -20,7 +20,7 @@
 #include <stdint.h>
 
 #include "common/base/status.h"
-#include "common/command/key_space.h"
+#include "common/engine/command/key_space.h"
 
 struct key_reader;
 struct prefix_delete;

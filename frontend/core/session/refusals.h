@@ -16,8 +16,8 @@
 #include "common/base/slice.h"
 #include "common/log/log.h"
 #include "common/net/stream.h"
-#include "frontend/access/rights.h"
-#include "frontend/access/user.h"
+#include "common/protocols/access/rights.h"
+#include "common/protocols/access/user.h"
 
 #define REFUSALS_MAX 128u
 #define REFUSAL_OBJECT_BYTES_MAX 64u

@@ -4,7 +4,7 @@
 
 #include "common/log/log.h"
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
 #include "common/net/stream_spool.h"
 #include "frontend/core/session/session.h"

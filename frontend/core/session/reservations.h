@@ -23,7 +23,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 
 #define RESERVATION_LEASE_MS 500U
 #define RESERVATION_KEYS_MAX 16384U

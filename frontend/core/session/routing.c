@@ -1,8 +1,8 @@
 #include "frontend/core/session/routing.h"
 
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/shard/shard_fence.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/shard/shard_fence.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/core/store/reads.h"

@@ -4,7 +4,7 @@
  * A protocol asks while front->is_sharded is set, after it has checked the
  * client's permissions: a client that may not run a request learns no address.
  * The slot table may be a second old. The store checks every key again, so
- * that costs a late redirect at worst (common/shard/README.md).
+ * that costs a late redirect at worst (common/engine/shard/README.md).
  *
  * A request waits while a move hands its slot over to this shard, for at most
  * limits.park_timeout. It also waits briefly if the map has no owner, and
@@ -16,7 +16,7 @@
 #include <stdbool.h>
 
 #include "common/base/status.h"
-#include "common/shard/slot.h"
+#include "common/engine/shard/slot.h"
 
 struct front;
 struct request;

@@ -23,7 +23,7 @@
 #include "frontend/core/session/session_private.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/session_settling.h"
-#include "frontend/protocol/frame_format.h"
+#include "common/protocols/binary/frame_format.h"
 
 /* The fields that precede the stream, and select how it is set up. */
 struct session_head {

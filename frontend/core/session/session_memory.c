@@ -3,7 +3,7 @@
 #include <stddef.h>
 
 #include "common/base/attributes.h"
-#include "common/command/limits.h"
+#include "common/base/limits.h"
 #include "common/metrics/metrics.h"
 #include "common/net/stream.h"
 #include "common/net/stream_read_ahead.h"

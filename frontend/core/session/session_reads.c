@@ -1,6 +1,6 @@
 #include "frontend/core/session/session_reads.h"
 
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/net/stream.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/session/session.h"

@@ -2,7 +2,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/command/limits.h"
+#include "common/base/limits.h"
 #include "common/loop/loop.h"
 #include "common/net/stream_hold.h"
 #include "frontend/core/session/commits.h"
@@ -19,7 +19,7 @@
 #include "frontend/core/session/trace.h"
 #include "frontend/core/session/write_pacing.h"
 #include "frontend/core/session/write_quota.h"
-#include "frontend/core/store/write_status.h"
+#include "common/engine/reader/write_status.h"
 #include "frontend/write_client/write_client.h"
 
 static bool

@@ -1,9 +1,9 @@
 #include "frontend/core/session/staged_commit.h"
 
 #include "common/base/mem.h"
-#include "common/command/event_label.h"
+#include "common/engine/command/event_label.h"
 #include "common/loop/loop.h"
-#include "common/types/type_encoding.h"
+#include "common/engine/types/type_encoding.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/session_stop.h"

@@ -10,7 +10,7 @@
 #ifndef FRONTEND_CORE_SESSION_STAGED_COMMIT_H
 #define FRONTEND_CORE_SESSION_STAGED_COMMIT_H
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 
 struct session;
 struct staged_commit;

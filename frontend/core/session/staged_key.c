@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "common/codec/append.h"
-#include "common/command/key_space.h"
-#include "common/types/elements.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/types/elements.h"
 
 /* An abandoned staged value expires this long after its last write. */
 #define STAGED_TTL_MS (10 * 60 * 1000)

@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 #include "common/base/slice.h"
-#include "common/command/command.h"
-#include "common/command/system_keys.h"
+#include "common/engine/command/command.h"
+#include "common/engine/command/system_keys.h"
 
 #define STAGED_KEY_BYTES (sizeof(STAGED_KEY_PREFIX) - 1 + 2 * sizeof(uint64_t))
 

@@ -5,9 +5,9 @@
 #include "common/base/mem.h"
 #include "common/base/sync_point.h"
 #include "common/loop/loop.h"
-#include "common/types/elements.h"
+#include "common/engine/types/elements.h"
 #include "frontend/core/session/session.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/key_reader.h"
 
 #define HOLD_MS_MAX 1000U
 #define POLL_MS 10U

@@ -16,7 +16,7 @@
 #define FRONTEND_CORE_SESSION_WRITE_PACING_H
 
 #include "common/base/attributes.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "frontend/core/worker/backlog_page.h"
 #include "frontend/core/worker/front.h"
 

@@ -5,18 +5,18 @@
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/base/space_room.h"
-#include "common/command/growth.h"
-#include "common/command/growth_bound.h"
+#include "common/engine/command/growth.h"
+#include "common/engine/command/growth_bound.h"
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
-#include "common/quota/access_log.h"
-#include "common/quota/usage_page.h"
+#include "common/engine/quota/access_log.h"
+#include "common/engine/quota/usage_page.h"
 #include "frontend/core/session/drain_credit.h"
 #include "frontend/core/session/pop_ledger.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/key_reader.h"
 #include "frontend/core/store/queue_probe.h"
 #include "frontend/core/store/write_effect.h"
-#include "frontend/core/store/write_status.h"
+#include "common/engine/reader/write_status.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/write_client/write_client.h"
 
@@ -428,7 +428,8 @@ hold_drain(struct write_quota *quota, unsigned number)
 
 /*
  * Returns true if the request adds too much for `room_bytes`. The size of its
- * deliveries has another limit (frontend/redis/commands/delivery_budget.h).
+ * deliveries has another limit
+ * (frontend/redis/commands/streams/delivery_budget.h).
  */
 static bool
 is_too_large(const struct quota_request *request, const struct demand *demand,

@@ -1,11 +1,11 @@
 /*
  * write_quota - admits this worker's writes by the size limits of their
- * databases, as `storaged` publishes them (common/quota/usage_page.h).
+ * databases, as `storaged` publishes them (common/engine/quota/usage_page.h).
  *
  * A write that cannot grow the data always passes. The published sizes lack the
  * writes in flight, so those are counted here, each with the most that it can
  * add. A full database admits only deadline changes and the writes that drain a
- * queue (common/command/growth.h, drain_credit.h), within its allowance.
+ * queue (common/engine/command/growth.h, drain_credit.h), within its allowance.
  *
  * Failure    A write that has waited for limits.park_timeout is refused.
  * Threads    All on the loop's thread.
@@ -14,7 +14,7 @@
 #define FRONTEND_CORE_SESSION_WRITE_QUOTA_H
 
 #include "common/base/status.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 
 struct drain_write;
 struct front;

@@ -1,14 +1,14 @@
 #include "frontend/core/store/cold_reads.h"
 
 #include "common/base/mem.h"
-#include "common/command/bit_field.h"
+#include "common/engine/command/bit_field.h"
 #include "common/executor/executor.h"
 #include "common/loop/loop.h"
 #include "common/loop/loop_executor.h"
-#include "common/lsm/table/table_misses.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/types/chunked_string.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/lsm/table/table_misses.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/types/chunked_string.h"
+#include "common/engine/reader/key_reader.h"
 
 /* One batch of disk reads, and the requests that wait for it. */
 struct group {

@@ -3,10 +3,10 @@
  * loop.
  *
  * A lookup of data that is not in memory records the pages that it needs, and
- * returns STATUS_COLD (common/lsm/table/table_misses.h). A scan stops before
- * such a page. The request stays in its session's input, like any that waits.
- * At the end of the loop iteration a thread reads the pages for all of them,
- * and then they run again.
+ * returns STATUS_COLD (common/engine/lsm/table/table_misses.h). A scan stops
+ * before such a page. The request stays in its session's input, like any that
+ * waits. At the end of the loop iteration a thread reads the pages for all of
+ * them, and then they run again.
  *
  * Failure    If a page cannot be read, the lookup reads it again itself,
  *            blocking, and reports the error. The same fallback applies to a
@@ -22,7 +22,7 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 
 #define COLD_THREADS 32u
 /* After this many waits, a request reads on the loop's thread, blocking. */

@@ -2,11 +2,11 @@
 
 #include "common/base/check.h"
 #include "common/os/random.h"
-#include "common/types/elements.h"
-#include "common/types/field_change.h"
-#include "common/types/group_change.h"
-#include "common/types/ordered_change.h"
-#include "common/types/stream_groups.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/field_change.h"
+#include "common/engine/types/group_change.h"
+#include "common/engine/types/ordered_change.h"
+#include "common/engine/types/stream_groups.h"
 #include "frontend/core/store/entity_tags.h"
 
 struct planner {

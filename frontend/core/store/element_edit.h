@@ -15,8 +15,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/command/command.h"
-#include "common/types/stream.h"
+#include "common/engine/command/command.h"
+#include "common/engine/types/stream.h"
 #include "frontend/core/store/list_ref.h"
 
 /* A rename, a claim and some removals from a list take two mutations. */

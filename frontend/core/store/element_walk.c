@@ -7,7 +7,7 @@
 #include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
-#include "common/types/hash_fields.h"
+#include "common/engine/types/hash_fields.h"
 
 /* A cursor has this much of a member. Its rank decides among equal ones. */
 #define CURSOR_MEMBER_BYTES 256u

@@ -20,8 +20,8 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "common/types/stream.h"
-#include "frontend/core/store/value_view.h"
+#include "common/engine/types/stream.h"
+#include "common/engine/reader/value_view.h"
 
 #define ELEMENT_WALK_STEPS_MAX 8192u
 #define ELEMENT_WALK_BYTES_MAX (8u << 20)

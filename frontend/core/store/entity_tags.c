@@ -1,10 +1,10 @@
 #include "frontend/core/store/entity_tags.h"
 
-#include "common/command/command.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/types/hash_fields.h"
-#include "frontend/core/store/buckets.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/command/command.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/types/hash_fields.h"
+#include "common/engine/reader/buckets.h"
+#include "common/engine/reader/key_reader.h"
 
 void
 entity_tags_deinit(struct entity_tags *tags)

@@ -2,11 +2,11 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
-#include "common/lsm/view/view_changes.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
-#include "common/types/hash_fields.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/lsm/view/view_changes.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
+#include "common/engine/types/hash_fields.h"
+#include "common/engine/reader/key_reader.h"
 
 #define NEVER UINT64_MAX
 

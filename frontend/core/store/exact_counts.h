@@ -4,8 +4,8 @@
  * A write does not know whether it adds a key, and finding out would slow down
  * every SET. So the first count scans the database. It then keeps the state
  * that it has counted, and the next count looks up only the keys that were
- * written since (common/lsm/view/view_changes.h). A timing wheel subtracts the
- * keys that have expired.
+ * written since (common/engine/lsm/view/view_changes.h). A timing wheel
+ * subtracts the keys that have expired.
  *
  * The database is scanned again after a range deletion, a change of the slots
  * or a restart of `storaged`, if a whole memtable was missed, and when a key
@@ -25,7 +25,7 @@
 #include <stdint.h>
 
 #include "common/base/attributes.h"
-#include "common/lsm/record/key_count.h"
+#include "common/engine/lsm/record/key_count.h"
 
 #define EXACT_COUNT_WHEEL_MS (1u << 17)
 

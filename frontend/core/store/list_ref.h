@@ -26,7 +26,7 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "frontend/core/store/value_view.h"
+#include "common/engine/reader/value_view.h"
 
 /* An inline list has at most this many elements, so it is searched whole. */
 #define LIST_REF_RADIUS 2048u

@@ -1,13 +1,13 @@
 #include "frontend/core/store/queue_probe.h"
 
-#include "common/command/command.h"
-#include "common/command/key_space.h"
-#include "common/types/elements.h"
-#include "common/types/group_change.h"
-#include "common/types/stream_groups.h"
-#include "frontend/core/store/key_reader.h"
-#include "frontend/core/store/value_view.h"
-#include "frontend/core/store/tcp_reader.h"
+#include "common/engine/command/command.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/group_change.h"
+#include "common/engine/types/stream_groups.h"
+#include "common/engine/reader/key_reader.h"
+#include "common/engine/reader/value_view.h"
+#include "common/engine/reader/tcp_reader.h"
 
 /* The key and value by which one worker claims a check for stalled jobs. */
 #define LEASE_BYTES_MAX 256u

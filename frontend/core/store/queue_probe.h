@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 
 struct group_change;
 struct key_reader;

@@ -6,7 +6,7 @@
 #include "common/ipc/lease_page.h"
 #include "common/ipc/message.h"
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "frontend/write_client/gather.h"
 

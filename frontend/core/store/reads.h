@@ -24,7 +24,7 @@
 #include <sys/queue.h>
 
 #include "common/base/status.h"
-#include "frontend/protocol/consistency.h"
+#include "common/protocols/binary/consistency.h"
 
 struct clock;
 struct lease_voters;

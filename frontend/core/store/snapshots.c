@@ -3,10 +3,10 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
-#include "common/lsm/view/view_description.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/types/hash_fields.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/lsm/view/view_description.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/types/hash_fields.h"
+#include "common/engine/reader/key_reader.h"
 
 struct snapshots {
 	struct view_reader *current;

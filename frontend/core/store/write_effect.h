@@ -1,7 +1,7 @@
 /*
  * write_effect - estimates from the store how much a request adds, before it is
  * submitted. Size limits use this where the bounds of the commands alone
- * (common/command/growth_bound.h) are too coarse to decide.
+ * (common/engine/command/growth_bound.h) are too coarse to decide.
  *
  * The owner refreshes the reader. Lookups block on the disk, and do not see the
  * writes in flight.
@@ -15,7 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 
 struct key_reader;
 struct usage_page;

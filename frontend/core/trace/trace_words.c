@@ -8,10 +8,10 @@
 #include "common/base/mem.h"
 #include "common/codec/hex.h"
 #include "common/codec/real.h"
-#include "common/command/batch.h"
-#include "common/command/key_space.h"
-#include "common/types/elements.h"
-#include "common/types/ordered_change.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/ordered_change.h"
 #include "frontend/core/worker/request.h"
 
 /* Limits for the words of a request in a short line. */

@@ -6,7 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/feed/feed_reader.h"
+#include "common/engine/feed/feed_reader.h"
 #include "common/loop/loop.h"
 #include "common/os/sleep.h"
 

@@ -3,9 +3,10 @@
  * the watch API, and internal users such as CLIENT TRACKING.
  *
  * Each watcher has its own cursor ("place") in the change feed
- * (common/feed/feed_reader.h), and pulls one event at a time when it has room
- * for it. So a slow watcher uses no memory. One that is so slow that the feed
- * has dropped its position gets a gap event, and continues from the present.
+ * (common/engine/feed/feed_reader.h), and pulls one event at a time when it has
+ * room for it. So a slow watcher uses no memory. One that is so slow that the
+ * feed has dropped its position gets a gap event, and continues from the
+ * present.
  *
  * Events are never ahead of reads: a request made after an event sees that
  * change or a later one. The client's right to scan the watched keys, which it
@@ -21,7 +22,7 @@
 #include <stdint.h>
 
 #include "common/base/slice.h"
-#include "common/feed/change.h"
+#include "common/engine/feed/change.h"
 #include "frontend/core/watch/watch_cursor.h"
 
 struct front;

@@ -1,9 +1,9 @@
 /* Names the Redis command that is equivalent to a change. */
 #include "frontend/core/watch/watch.h"
 
-#include "common/command/command.h"
-#include "common/types/type_encoding.h"
-#include "common/types/value_module.h"
+#include "common/engine/command/command.h"
+#include "common/engine/types/type_encoding.h"
+#include "common/engine/types/value_module.h"
 
 const char *
 watch_cause(const struct change *change)

@@ -8,10 +8,10 @@
  */
 #include "frontend/core/watch/watch.h"
 
-#include "common/command/key_space.h"
-#include "common/command/limits.h"
+#include "common/engine/command/key_space.h"
+#include "common/base/limits.h"
 #include "common/handover/state_coder.h"
-#include "common/shard/slot.h"
+#include "common/engine/shard/slot.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/watch/watch_private.h"
 

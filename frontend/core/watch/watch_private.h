@@ -5,7 +5,7 @@
 #include <sys/queue.h>
 
 #include "common/base/buffer.h"
-#include "frontend/access/rights.h"
+#include "common/protocols/access/rights.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/watch/watch.h"
 

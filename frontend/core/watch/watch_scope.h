@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "common/shard/slot_table.h"
+#include "common/engine/shard/slot_table.h"
 #include "frontend/core/watch/watch.h"
 
 /* Returns the slot of the watched keys, as in slot.h. */

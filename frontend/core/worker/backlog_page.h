@@ -16,7 +16,7 @@
 #include <stdatomic.h>
 
 #include "common/base/slice.h"
-#include "common/quota/shared_file.h"
+#include "common/os/shared_file.h"
 
 #define BACKLOGS_MAX 32U
 #define BACKLOG_PREFIX_BYTES 2048U

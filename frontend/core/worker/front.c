@@ -8,15 +8,15 @@
 
 #include "common/base/arithmetic.h"
 #include "common/ipc/launcher.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/ipc/ipc_socket.h"
 #include "common/loop/loop.h"
 #include "common/net/stream.h"
 #include "common/os/host.h"
 #include "common/os/path.h"
 #include "common/worker/settings.h"
-#include "frontend/core/store/pin_timer.h"
-#include "frontend/protocol/frame_format.h"
+#include "common/engine/reader/pin_timer.h"
+#include "common/protocols/binary/frame_format.h"
 
 #define HOST_LOG_INTERVAL_MS 10000
 

@@ -3,7 +3,7 @@
 #include "common/base/mem.h"
 #include "common/ipc/start_gate.h"
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
 #include "common/worker/settings.h"
 #include "frontend/core/store/reads.h"

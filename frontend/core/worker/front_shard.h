@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/shard/shard_instance.h"
-#include "frontend/core/store/stored_map.h"
+#include "common/engine/shard/shard_instance.h"
+#include "common/engine/reader/stored_map.h"
 
 struct front;
 struct loop_timer;

@@ -30,7 +30,7 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#include "common/command/limits.h"
+#include "common/base/limits.h"
 
 /* A claim that is zeroed, except for its callbacks, holds nothing. */
 struct memory_claim {

@@ -14,7 +14,7 @@
 #include "common/os/file.h"
 #include "common/os/host.h"
 #include "common/os/path.h"
-#include "common/shard/shard_instance.h"
+#include "common/engine/shard/shard_instance.h"
 #include "common/worker/settings.h"
 
 #define REPORT_BYTES_MAX (1u << 18)

@@ -2,7 +2,7 @@
 
 #include "common/loop/loop.h"
 #include "common/loop/loop_executor.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "common/worker/settings.h"
 #include "frontend/core/worker/front.h"

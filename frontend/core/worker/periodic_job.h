@@ -11,7 +11,7 @@
 #define FRONTEND_CORE_WORKER_PERIODIC_JOB_H
 
 #include "common/executor/executor.h"
-#include "frontend/core/store/key_reader.h"
+#include "common/engine/reader/key_reader.h"
 
 struct front;
 

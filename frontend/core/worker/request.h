@@ -14,10 +14,10 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "common/metrics/metrics.h"
-#include "frontend/core/store/lookups.h"
-#include "frontend/protocol/consistency.h"
+#include "common/engine/reader/lookups.h"
+#include "common/protocols/binary/consistency.h"
 
 /* What a request needs before it can be answered, beside its turn. */
 enum request_class {

@@ -4,7 +4,7 @@
 #include "common/worker/worker.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/store/reads.h"
-#include "frontend/core/store/write_status.h"
+#include "common/engine/reader/write_status.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/write_client/write_client.h"
 

@@ -10,7 +10,7 @@
 
 #include <stddef.h>
 
-#include "common/quota/shared_file.h"
+#include "common/os/shared_file.h"
 
 struct state_file {
 	struct shared_file shared;

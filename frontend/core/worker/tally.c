@@ -2,7 +2,7 @@
 
 #include "common/base/attributes.h"
 #include "common/os/clock.h"
-#include "common/quota/usage_page.h"
+#include "common/engine/quota/usage_page.h"
 #include "frontend/core/worker/request.h"
 #include "frontend/write_client/write_client.h"
 

@@ -13,7 +13,7 @@
 #include "common/health/health_window.h"
 #include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
-#include "frontend/core/store/lookups.h"
+#include "common/engine/reader/lookups.h"
 
 struct write_result;
 struct pending_write;

@@ -3,7 +3,7 @@
 
 #include "common/codec/decimal.h"
 #include "common/codec/integer.h"
-#include "common/command/key_space.h"
+#include "common/engine/command/key_space.h"
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
 #include "frontend/core/bus.h"
@@ -11,10 +11,10 @@
 #include "frontend/core/front_pause.h"
 #include "frontend/core/session/session_settling.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/redis/commands/resp_transaction.h"
-#include "frontend/redis/commands/script_header.h"
-#include "frontend/redis/commands/script_text.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/commands/transactions/resp_transaction.h"
+#include "frontend/redis/commands/scripts/script_header.h"
+#include "frontend/redis/commands/scripts/script_text.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 

@@ -17,7 +17,7 @@
 #include "frontend/core/expiry/event_classes.h"
 #include "frontend/redis/admin/resp_config_store.h"
 #include "frontend/redis/commands/stored_parameters.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_parameters.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_figures.h"

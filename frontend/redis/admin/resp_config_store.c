@@ -4,11 +4,11 @@
 
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
-#include "common/command/bit_field.h"
-#include "common/command/system_keys.h"
+#include "common/engine/command/bit_field.h"
+#include "common/engine/command/system_keys.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/stored_parameters.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 
 /* The new values; those that are not given stay as they are. */
 struct parameters {

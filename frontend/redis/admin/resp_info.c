@@ -4,23 +4,23 @@
 #include <unistd.h>
 
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "common/revision/revision.h"
-#include "common/shard/slot_table.h"
+#include "common/engine/shard/slot_table.h"
 #include "common/worker/settings.h"
-#include "frontend/core/store/write_status.h"
+#include "common/engine/reader/write_status.h"
 #include "frontend/redis/admin/resp_save.h"
 #include "frontend/redis/cluster/cluster_map.h"
 #include "frontend/redis/cluster/node_role.h"
-#include "frontend/redis/commands/resp_access.h"
+#include "frontend/redis/commands/connection/resp_access.h"
 #include "frontend/redis/pubsub/resp_messages.h"
 #include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_figures.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_client.h"
-#include "frontend/redis/commands/key_counter.h"
+#include "frontend/redis/commands/keys/key_counter.h"
 
 /* Any client may send INFO on connecting, so exact counting is bounded. */
 #define KEYS_EXACT_MAX 16384u

@@ -1,9 +1,9 @@
 /* MEMORY LARGEST: the keys with the largest values, in all databases. */
-#include "common/command/key_space.h"
-#include "common/lsm/view/view_largest.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/lsm/view/view_largest.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
 /* Returns false for the store's internal keys. */

@@ -6,7 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 
 #define GRAPH_ROWS 8

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_figures.h"
 

@@ -6,7 +6,7 @@
 #include "common/worker/settings.h"
 #include "frontend/redis/admin/resp_save.h"
 #include "frontend/redis/admin/save_request.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
 struct shutdown_options {

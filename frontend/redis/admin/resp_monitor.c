@@ -4,13 +4,13 @@
 
 #include "common/codec/append.h"
 #include "common/handover/state_coder.h"
-#include "common/ipc/script_message.h"
+#include "common/protocols/workers/script_message.h"
 #include "frontend/core/bus.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/trace/trace_words.h"
-#include "frontend/redis/commands/resp_access.h"
-#include "frontend/redis/commands/resp_transaction.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/commands/connection/resp_access.h"
+#include "frontend/redis/commands/transactions/resp_transaction.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
 /* More than CLIENT TRACE has, without repeating one. */

@@ -1,12 +1,12 @@
 #include "frontend/redis/admin/resp_save.h"
 
 #include "common/base/arithmetic.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/redis/admin/save_request.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 

@@ -2,7 +2,7 @@
  * resp_save - SAVE, BGSAVE, LASTSAVE and BGREWRITEAOF, and their figures in
  * INFO.
  *
- * With `backup.rdb_file` the saver writes that file (frontend/workers/saver).
+ * With `backup.rdb_file` the saver writes that file (workers/saver).
  * Without it the commands are refused. Many backup jobs ignore an error reply
  * and poll LASTSAVE or INFO instead, so LASTSAVE changes only with the file,
  * and INFO reports a refusal as a failed save.

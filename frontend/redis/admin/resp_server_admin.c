@@ -9,13 +9,13 @@
 #include <string.h>
 
 #include "common/codec/decimal.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/metrics/metrics_series.h"
 #include "common/os/clock.h"
 #include "common/worker/settings.h"
 #include "frontend/redis/cluster/cluster_map.h"
 #include "frontend/redis/cluster/node_role.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_figures.h"

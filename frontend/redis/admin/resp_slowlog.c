@@ -7,10 +7,10 @@
 #include "common/codec/append.h"
 #include "common/codec/decimal.h"
 #include "frontend/core/trace/trace_words.h"
-#include "frontend/redis/commands/resp_access.h"
+#include "frontend/redis/commands/connection/resp_access.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/protocol/resp_reply.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_reply.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 
 #define SHOWN_DEFAULT 10

@@ -1,4 +1,7 @@
-/* KV.STATUS: the facts of frontend/status/node_facts.h, as one JSON string. */
+/*
+ * KV.STATUS: the facts of common/protocols/status/node_facts.h, as one JSON
+ * string.
+ */
 #include <stdlib.h>
 
 #include "common/codec/json_field.h"
@@ -8,17 +11,17 @@
 #include "common/os/small_file.h"
 #include "common/store/crash_record.h"
 #include "common/worker/settings.h"
-#include "frontend/access/rights.h"
-#include "frontend/access/user.h"
+#include "common/protocols/access/rights.h"
+#include "common/protocols/access/user.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/redis/admin/status_request.h"
-#include "frontend/redis/commands/resp_access.h"
+#include "frontend/redis/commands/connection/resp_access.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/search/search_catalog.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
-#include "frontend/status/node_facts.h"
+#include "common/protocols/status/node_facts.h"
 
 /* Each takes two of the connections that the sink also needs for writes. */
 #define REQUESTS_MAX 8u

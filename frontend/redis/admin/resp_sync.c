@@ -13,7 +13,7 @@
 #include "frontend/core/session/identity.h"
 #include "frontend/redis/admin/file_reply.h"
 #include "frontend/redis/admin/resp_save.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
 /* The file is that of the completed save, or of a later one. */

@@ -14,7 +14,7 @@
 
 #include "common/base/slice.h"
 #include "common/ipc/launcher.h"
-#include "common/ipc/save_state.h"
+#include "common/protocols/workers/save_state.h"
 
 struct save_request;
 struct session;

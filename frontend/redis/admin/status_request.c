@@ -10,7 +10,7 @@
 #include "common/worker/settings.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/worker/front.h"
-#include "frontend/status/node_facts.h"
+#include "common/protocols/status/node_facts.h"
 
 /* If no leader replies, the replicator sends its own view at its timeout. */
 #define REPLY_MARGIN_MS 1000u

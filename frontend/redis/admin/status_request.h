@@ -18,7 +18,7 @@ status_request_start(struct session *session, unsigned *count);
 
 /*
  * Returns NULL until it is done, and then a borrowed object with the members of
- * frontend/status/node_facts.h on the store and the cluster.
+ * common/protocols/status/node_facts.h on the store and the cluster.
  */
 struct json_t *status_request_facts(const struct status_request *request);
 

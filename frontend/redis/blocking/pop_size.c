@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-#include "common/lsm/view/view_reader.h"
-#include "common/types/elements.h"
-#include "common/types/ordered_change.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/ordered_change.h"
 #include "frontend/core/call/tcp_shared.h"
-#include "frontend/core/store/value_view.h"
+#include "common/engine/reader/value_view.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/server/resp_server.h"
 

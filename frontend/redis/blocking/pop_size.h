@@ -2,7 +2,7 @@
 #ifndef FRONTEND_REDIS_BLOCKING_POP_SIZE_H
 #define FRONTEND_REDIS_BLOCKING_POP_SIZE_H
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "frontend/redis/commands/resp_commands.h"
 
 struct tcp_shared;

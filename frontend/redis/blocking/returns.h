@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "common/base/slice.h"
-#include "common/types/packed.h"
+#include "common/engine/types/packed.h"
 
 struct front;
 struct returns;

@@ -6,11 +6,11 @@
  * group is gone, and then returns the error. Nothing is undone for a client
  * that disconnects: its entries stay pending.
  */
-#include "common/lsm/view/view_reader.h"
-#include "frontend/core/store/value_view.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/reader/value_view.h"
 #include "frontend/redis/blocking/waiter_claims.h"
 #include "frontend/redis/blocking/waiters_private.h"
-#include "frontend/redis/commands/resp_groups.h"
+#include "frontend/redis/commands/streams/resp_groups.h"
 
 void
 waiter_groups_enter(struct waiter *waiter)

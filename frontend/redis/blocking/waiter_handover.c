@@ -3,7 +3,7 @@
 #include "frontend/core/session/session_settling.h"
 #include "frontend/redis/blocking/waiters.h"
 #include "frontend/redis/blocking/waiters_private.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
 void

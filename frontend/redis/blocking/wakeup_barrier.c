@@ -3,7 +3,7 @@
 #include "common/codec/checksum.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/blocking/waiters_private.h"
-#include "frontend/redis/commands/resp_transaction.h"
+#include "frontend/redis/commands/transactions/resp_transaction.h"
 #include "frontend/redis/server/resp_state.h"
 
 /* By this time after a write, the change feed has reported it anyway. */

@@ -1,8 +1,8 @@
 #include "frontend/redis/bulk/recipe.h"
 
 #include "common/codec/append.h"
-#include "common/types/elements.h"
-#include "frontend/core/store/tcp_store.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/reader/tcp_store.h"
 
 #define RECIPE_FORMAT 1
 #define INPUT_BYTES_MIN (2 + SCORE_BYTES + sizeof(uint32_t))

@@ -27,7 +27,7 @@
 #include <stdint.h>
 
 #include "common/base/arena.h"
-#include "common/types/group_change.h"
+#include "common/engine/types/group_change.h"
 #include "frontend/redis/bulk/set_algebra.h"
 
 enum recipe_kind {

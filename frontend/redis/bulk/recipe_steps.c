@@ -3,10 +3,10 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
-#include "common/types/elements.h"
-#include "common/types/group_change.h"
-#include "common/types/stream_groups.h"
-#include "common/types/value_parts.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/group_change.h"
+#include "common/engine/types/stream_groups.h"
+#include "common/engine/types/value_parts.h"
 
 /* A chunk usually fits in one mutation. */
 #define MUTATION_BYTES (ELEMENTS_BYTES_MAX / 2)

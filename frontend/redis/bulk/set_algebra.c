@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "common/base/mem.h"
-#include "common/types/members.h"
-#include "common/types/ordered_change.h"
+#include "common/engine/types/members.h"
+#include "common/engine/types/ordered_change.h"
 
 /* A lookup takes about as long as reading this many bytes in order. */
 #define LOOKUP_COST 32U

@@ -20,7 +20,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "frontend/core/store/value_chunks.h"
+#include "common/engine/reader/value_chunks.h"
 
 enum set_operation {
 	SET_UNION,

@@ -11,7 +11,7 @@
 #include "common/codec/json_field.h"
 #include "common/ipc/cluster_report.h"
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/file.h"
 #include "common/os/host.h"
 #include "common/worker/settings.h"

@@ -6,7 +6,7 @@
 #include "common/base/text.h"
 #include "frontend/redis/cluster/cluster_topology.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 
 static size_t
 count_ranges(

@@ -2,15 +2,15 @@
 
 #include <string.h>
 
-#include "common/shard/slot_table.h"
+#include "common/engine/shard/slot_table.h"
 #include "common/worker/settings.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/routing.h"
 #include "frontend/core/worker/front_shard.h"
 #include "frontend/redis/cluster/cluster_map.h"
-#include "frontend/redis/commands/resp_access.h"
-#include "frontend/redis/commands/resp_slots.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/commands/connection/resp_access.h"
+#include "frontend/redis/commands/transactions/resp_slots.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
 bool

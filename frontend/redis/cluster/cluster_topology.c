@@ -6,7 +6,7 @@
 #include "common/base/array.h"
 #include "common/base/mem.h"
 #include "common/os/host.h"
-#include "common/shard/shard_map.h"
+#include "common/engine/shard/shard_map.h"
 
 _Static_assert(SHARD_NODE_ID_BYTES == CLUSTER_MAP_ID_BYTES, "ids are copied");
 

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "common/codec/key_slot.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "frontend/core/session/routing.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/worker/front_shard.h"
@@ -10,8 +10,8 @@
 #include "frontend/redis/cluster/cluster_topology.h"
 #include "frontend/redis/cluster/slot_stats.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/commands/resp_long_read.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/commands/replies/resp_long_read.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
 /* Of GETKEYSINSLOT, which then returns fewer keys than it may. */

@@ -1,8 +1,9 @@
 /*
  * shard_route - sends clients to the shard that has their keys, at both ports.
  *
- * The store refuses foreign keys too (common/shard/README.md). Every layer
- * writes such a refusal as "MOVED slot", and the address is added in one place.
+ * The store refuses foreign keys too (common/engine/shard/README.md). Every
+ * layer writes such a refusal as "MOVED slot", and the address is added in one
+ * place.
  */
 #ifndef FRONTEND_REDIS_CLUSTER_SHARD_ROUTE_H
 #define FRONTEND_REDIS_CLUSTER_SHARD_ROUTE_H

@@ -1,11 +1,11 @@
 #include "frontend/redis/cluster/slot_stats.h"
 
 #include "common/codec/decimal.h"
-#include "common/shard/slot_table.h"
-#include "frontend/core/store/slot_census.h"
+#include "common/engine/shard/slot_table.h"
+#include "common/engine/reader/slot_census.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/commands/resp_long_read.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/commands/replies/resp_long_read.h"
+#include "common/protocols/resp/resp_writer.h"
 
 #define KEY_COUNT "key-count"
 #define MEMORY_BYTES "memory-bytes"

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 
 #include "common/base/slice.h"
-#include "common/command/limits.h"
+#include "common/base/limits.h"
 
 #define MESSAGE_BYTES_MAX VALUE_BYTES_MAX
 #define CHANNEL_BYTES_MAX (8U << 20U)

@@ -6,14 +6,14 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/codec/append.h"
-#include "common/command/reply.h"
-#include "common/types/elements.h"
-#include "common/types/tree_splice.h"
+#include "common/engine/command/reply.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/tree_splice.h"
 #include "frontend/redis/commands/resp_collections.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/resp_staged.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 
 /* Members that are added in many parts are rewritten this often at most. */
 #define REWRITES_PER_PART 2U

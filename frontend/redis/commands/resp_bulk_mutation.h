@@ -13,7 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/command/limits.h"
+#include "common/base/limits.h"
 #include "frontend/redis/commands/resp_handlers.h"
 
 /* HSET and its siblings are small with at most this many short arguments. */

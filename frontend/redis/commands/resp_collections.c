@@ -1,7 +1,7 @@
 #include "frontend/redis/commands/resp_collections.h"
 
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/core/store/tcp_store.h"
+#include "common/engine/reader/tcp_store.h"
 
 bool
 resp_open_collection(struct resp_call *call, uint32_t index, unsigned types,

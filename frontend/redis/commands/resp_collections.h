@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "frontend/core/store/value_chunks.h"
+#include "common/engine/reader/value_chunks.h"
 
 struct resp_call;
 

@@ -7,12 +7,12 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
-#include "common/command/key_space.h"
+#include "common/engine/command/key_space.h"
 #include "common/os/random.h"
-#include "common/shard/slot.h"
-#include "frontend/access/command_set.h"
+#include "common/engine/shard/slot.h"
+#include "common/protocols/access/command_set.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 
 #define NAME_BYTES_MAX 24
 #define RANDOM_NAME_BYTES 16

@@ -20,10 +20,10 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "frontend/protocol/consistency.h"
+#include "common/protocols/binary/consistency.h"
 #include "frontend/core/call/tcp_call.h"
 #include "frontend/redis/commands/turn_work.h"
-#include "frontend/redis/protocol/redis_version.h"
+#include "common/protocols/resp/redis_version.h"
 
 #define RESP_REPLY_BYTES_MAX (64u << 20)
 
@@ -95,7 +95,7 @@ resp_session_next(struct resp_session *session)
 
 enum pending_form {
 #define WRITE_REPLY(form, function) PENDING_##form,
-#include "frontend/redis/table/write_replies.def"
+#include "common/protocols/commands/write_replies.def"
 	PENDING_FORMS,
 };
 

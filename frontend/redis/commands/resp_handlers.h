@@ -231,6 +231,6 @@ enum status resp_check_collected(size_t bytes, struct error *err) MUST_CHECK;
 #define RESP_COMMAND(name, handler, ...) resp_handler resp_run_##handler;
 #define RESP_SUBCOMMAND(container, name, handler, ...) \
 	resp_handler resp_run_##handler;
-#include "frontend/redis/table/redis_commands.def"
+#include "common/protocols/commands/redis_commands.def"
 
 #endif

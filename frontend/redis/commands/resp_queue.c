@@ -1,7 +1,7 @@
 #include "frontend/redis/commands/resp_queue.h"
 
-#include "common/command/batch.h"
-#include "common/command/limits.h"
+#include "common/engine/command/batch.h"
+#include "common/base/limits.h"
 #include "frontend/redis/commands/resp_bulk_mutation.h"
 #include "frontend/redis/commands/resp_handlers.h"
 

@@ -2,8 +2,8 @@
  * resp_queue - adds a command's write to the open batch.
  *
  * Each write command becomes one atomic group of log commands. A change to a
- * collection is a mutation (common/types/elements.h), which is split into
- * several log commands if it is long. The reply follows when the result
+ * collection is a mutation (common/engine/types/elements.h), which is split
+ * into several log commands if it is long. The reply follows when the result
  * arrives, in the form that the call names (resp_results.h).
  *
  * The functions return ANSWER_QUEUED; ANSWER_FULL if the write needs a batch of
@@ -12,8 +12,8 @@
 #ifndef FRONTEND_REDIS_COMMANDS_RESP_QUEUE_H
 #define FRONTEND_REDIS_COMMANDS_RESP_QUEUE_H
 
-#include "common/command/command.h"
-#include "common/types/elements.h"
+#include "common/engine/command/command.h"
+#include "common/engine/types/elements.h"
 #include "frontend/redis/commands/resp_commands.h"
 
 enum answer resp_queue(

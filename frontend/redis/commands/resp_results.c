@@ -2,17 +2,17 @@
 
 #include "common/codec/decimal.h"
 #include "common/codec/integer.h"
-#include "common/command/bit_field.h"
-#include "common/command/key_space.h"
-#include "common/command/reply.h"
-#include "common/types/elements.h"
-#include "frontend/core/store/value_view.h"
+#include "common/engine/command/bit_field.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/command/reply.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/reader/value_view.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 
 static resp_result_writer *const writers[] = {
 #define WRITE_REPLY(form, function) resp_result_##function,
-#include "frontend/redis/table/write_replies.def"
+#include "common/protocols/commands/write_replies.def"
 };
 
 static struct reply_command

@@ -19,7 +19,7 @@ typedef void resp_result_writer(const struct resp_pending *pending,
     struct reply_cursor *results, struct buffer *out);
 
 #define WRITE_REPLY(form, function) resp_result_writer resp_result_##function;
-#include "frontend/redis/table/write_replies.def"
+#include "common/protocols/commands/write_replies.def"
 
 static inline unsigned
 resp_pending_protocol(const struct resp_pending *pending)

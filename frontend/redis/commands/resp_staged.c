@@ -2,14 +2,14 @@
 
 #include "common/codec/append.h"
 #include "common/codec/checksum.h"
-#include "common/command/batch.h"
-#include "common/command/key_space.h"
-#include "common/command/limits.h"
-#include "common/types/element_limit.h"
-#include "common/types/elements.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/key_space.h"
+#include "common/base/limits.h"
+#include "common/engine/types/element_limit.h"
+#include "common/engine/types/elements.h"
 #include "frontend/redis/commands/resp_queue.h"
-#include "frontend/redis/protocol/resp_writer.h"
-#include "frontend/core/store/tcp_store.h"
+#include "common/protocols/resp/resp_writer.h"
+#include "common/engine/reader/tcp_store.h"
 
 /* storaged applies this much in some tens of milliseconds. */
 #define UNSTAGED_BYTES_MAX (256U << 10U)

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/command/command.h"
+#include "common/engine/command/command.h"
 #include "frontend/redis/bulk/recipe.h"
 #include "frontend/redis/bulk/staged_value.h"
 #include "frontend/redis/commands/resp_handlers.h"

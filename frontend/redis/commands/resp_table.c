@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "common/types/value_module.h"
+#include "common/engine/types/value_module.h"
 #include "frontend/redis/commands/resp_handlers.h"
 
 /* The route column of a row: its route, class and form. */
@@ -17,7 +17,7 @@
 	    METRIC_OPERATION_##operation, flags, {keys}, .categories = acl,    \
 	    tips, __VA_ARGS__},
 const struct resp_command resp_commands[] = {
-#include "frontend/redis/table/redis_commands.def"
+#include "common/protocols/commands/redis_commands.def"
 #define RESP_SUBCOMMAND(                                                   \
     container, name, handler, arity, route, flags, acl, tips, ...)         \
 	{name, sizeof(name) - 1, container, resp_run_##handler, arity,     \
@@ -33,7 +33,7 @@ const struct resp_command resp_commands[] = {
 	{name, sizeof(name) - 1, container, resp_run_##handler, arity, \
 	    ROW_WRITE(reply), METRIC_OPERATION_PUT, flags, {keys},     \
 	    .categories = "@write @stream @slow", "", __VA_ARGS__},
-#include "frontend/redis/table/redis_commands.def"
+#include "common/protocols/commands/redis_commands.def"
 };
 
 #define RESP_COMMAND(name, handler, arity, route, operation, flags, ...) \
@@ -42,7 +42,7 @@ const struct resp_command resp_commands[] = {
 	| (flags)
 _Static_assert(UINT64_MAX >> CMD_FREE_FLAGS ==
 	(0
-#include "frontend/redis/table/redis_commands.def"
+#include "common/protocols/commands/redis_commands.def"
 	    ),
     "the rows use every flag but the CMD_FREE_FLAGS highest");
 
@@ -55,9 +55,9 @@ _Static_assert(UINT64_MAX >> CMD_FREE_FLAGS ==
 
 static const uint8_t hints[] = {
 #define RESP_COMMAND(name, ...) HINT_OF(name, sizeof(name) - 1),
-#include "frontend/redis/table/redis_commands.def"
+#include "common/protocols/commands/redis_commands.def"
 #define RESP_SUBCOMMAND(container, name, ...) HINT_OF(name, sizeof(name) - 1),
-#include "frontend/redis/table/redis_commands.def"
+#include "common/protocols/commands/redis_commands.def"
 };
 
 /* Whether that is its name, in any case. */

@@ -12,9 +12,9 @@
 
 #include "common/base/slice.h"
 #include "common/metrics/metric_info.h"
-#include "common/types/value_type.h"
+#include "common/engine/types/value_type.h"
 #include "frontend/core/worker/request.h"
-#include "frontend/redis/table/key_spec.h"
+#include "common/protocols/commands/key_spec.h"
 
 struct resp_call;
 
@@ -151,11 +151,11 @@ extern const struct resp_command resp_commands[];
 enum {
 	RESP_SUBCOMMANDS = 0
 #define RESP_COMMAND(...) +1
-#include "frontend/redis/table/redis_commands.def"
+#include "common/protocols/commands/redis_commands.def"
 	    ,
 	RESP_ROWS = RESP_SUBCOMMANDS
 #define RESP_SUBCOMMAND(...) +1
-#include "frontend/redis/table/redis_commands.def"
+#include "common/protocols/commands/redis_commands.def"
 };
 
 /* VALUE_STRING: of no other one. */

@@ -5,7 +5,7 @@
 #ifndef FRONTEND_REDIS_COMMANDS_STORED_PARAMETERS_H
 #define FRONTEND_REDIS_COMMANDS_STORED_PARAMETERS_H
 
-#include "common/quota/size_limit.h"
+#include "common/engine/quota/size_limit.h"
 #include "frontend/core/expiry/event_classes.h"
 #include "frontend/redis/commands/resp_handlers.h"
 

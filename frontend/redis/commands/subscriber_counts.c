@@ -3,7 +3,7 @@
 #include "common/codec/glob.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 
 #define ERROR_SIZE "ERR the reply would have over 64 MiB"
 

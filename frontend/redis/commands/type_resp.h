@@ -12,8 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/types/packed.h"
-#include "common/types/value_type.h"
+#include "common/engine/types/packed.h"
+#include "common/engine/types/value_type.h"
 
 #define TYPE_READ_WORDS_MAX 4
 

@@ -6,14 +6,14 @@
 #include "common/base/memory_budget.h"
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
-#include "common/document/document_compact.h"
-#include "common/document/document_number.h"
-#include "common/types/opaque.h"
-#include "common/types/value_module.h"
-#include "frontend/core/store/value_view.h"
-#include "frontend/redis/commands/document_route.h"
+#include "common/engine/document/document_compact.h"
+#include "common/engine/document/document_number.h"
+#include "common/engine/types/opaque.h"
+#include "common/engine/types/value_module.h"
+#include "common/engine/reader/value_view.h"
+#include "frontend/redis/commands/transactions/document_route.h"
 #include "frontend/redis/commands/resp_staged.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 
 #define STEPS_MAX (1 << 24)
 

@@ -8,8 +8,8 @@
 #ifndef FRONTEND_REDIS_JSON_JSON_CALL_H
 #define FRONTEND_REDIS_JSON_JSON_CALL_H
 
-#include "common/document/document_print.h"
-#include "common/document/document_select.h"
+#include "common/engine/document/document_print.h"
+#include "common/engine/document/document_select.h"
 #include "frontend/redis/commands/resp_handlers.h"
 
 #define JSON_ERROR_NO_KEY \

@@ -3,10 +3,10 @@
  * the path, or with a legacy path for the last match of the right kind.
  */
 #include "common/base/text.h"
-#include "common/document/document_compact.h"
-#include "common/document/document_number.h"
+#include "common/engine/document/document_compact.h"
+#include "common/engine/document/document_number.h"
 #include "frontend/redis/json/json_write.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 
 #define ERROR_NO_ARRAY JSON_ERROR_NO_PATH " or not an array"
 

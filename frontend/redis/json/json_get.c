@@ -1,10 +1,10 @@
 /* JSON.GET and JSON.MGET, which reply with JSON text. */
 #include "common/codec/json_text.h"
-#include "common/document/document_index.h"
-#include "common/types/members.h"
-#include "frontend/redis/commands/document_route.h"
+#include "common/engine/document/document_index.h"
+#include "common/engine/types/members.h"
+#include "frontend/redis/commands/transactions/document_route.h"
 #include "frontend/redis/json/json_call.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 
 struct listing {
 	struct json_call *json;

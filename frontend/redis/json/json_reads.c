@@ -2,10 +2,10 @@
  * The JSON commands that describe each match of a path. With a legacy path they
  * describe the first match, and each has its own errors, as in Redis.
  */
-#include "common/document/document_compare.h"
-#include "common/document/document_number.h"
+#include "common/engine/document/document_compare.h"
+#include "common/engine/document/document_number.h"
 #include "frontend/redis/json/json_call.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 
 struct reading;
 

@@ -1,9 +1,9 @@
 #include "frontend/redis/json/json_write.h"
 
 #include "common/base/arithmetic.h"
-#include "common/document/document_compact.h"
-#include "common/types/opaque.h"
-#include "common/types/value_module.h"
+#include "common/engine/document/document_compact.h"
+#include "common/engine/types/opaque.h"
+#include "common/engine/types/value_module.h"
 #include "frontend/redis/commands/resp_queue.h"
 
 /* Room for a longer number, or a comma, so that most edits allocate once. */

@@ -4,9 +4,9 @@
 #ifndef FRONTEND_REDIS_JSON_JSON_WRITE_H
 #define FRONTEND_REDIS_JSON_JSON_WRITE_H
 
-#include "common/command/command.h"
-#include "common/document/document_draft.h"
-#include "common/document/document_edit.h"
+#include "common/engine/command/command.h"
+#include "common/engine/document/document_draft.h"
+#include "common/engine/document/document_edit.h"
 #include "frontend/redis/json/json_call.h"
 
 /* One edit of the matches of a call's path. A zeroed one can be freed. */

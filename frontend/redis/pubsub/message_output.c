@@ -4,7 +4,7 @@
 #include "common/base/mem.h"
 #include "common/net/stream_shared.h"
 #include "frontend/core/session/session.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 
 /* Sharing a smaller text would save little, and cost more system calls. */
 #define COPIED_BYTES_MAX (64U << 10U)

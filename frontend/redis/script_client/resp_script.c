@@ -1,15 +1,15 @@
 /* EVAL, EVALSHA, FCALL, their _RO forms, and SCRIPT. */
-#include "common/command/key_space.h"
-#include "frontend/redis/commands/resp_conditional.h"
+#include "common/engine/command/key_space.h"
+#include "frontend/redis/commands/strings/resp_conditional.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_queue.h"
-#include "frontend/redis/commands/script_text.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "frontend/redis/commands/scripts/script_text.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/core/call/tcp_shared.h"
-#include "frontend/core/store/tcp_store.h"
+#include "common/engine/reader/tcp_store.h"
 
 enum answer
 resp_run_as_transaction(struct resp_call *call)

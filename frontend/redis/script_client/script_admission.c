@@ -1,12 +1,12 @@
 #include "frontend/redis/script_client/script_admission.h"
 
 #include "common/base/arithmetic.h"
-#include "common/command/follow_up.h"
-#include "common/command/growth.h"
+#include "common/engine/command/follow_up.h"
+#include "common/engine/command/growth.h"
 #include "common/loop/loop.h"
 #include "frontend/core/session/drain_credit.h"
 #include "frontend/core/session/write_pacing.h"
-#include "frontend/core/store/write_status.h"
+#include "common/engine/reader/write_status.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/server/resp_state.h"
 

@@ -14,7 +14,7 @@
 #include "common/base/slice.h"
 #include "common/base/status.h"
 #include "frontend/core/store/reads.h"
-#include "frontend/redis/commands/script_text.h"
+#include "frontend/redis/commands/scripts/script_text.h"
 
 struct batch_builder;
 struct resp;

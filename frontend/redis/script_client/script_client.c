@@ -12,7 +12,7 @@
 #include "common/os/clock.h"
 #include "common/os/random.h"
 #include "common/worker/settings.h"
-#include "frontend/core/store/write_status.h"
+#include "common/engine/reader/write_status.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/script_client/script_client_private.h"
 #include "frontend/redis/server/resp_state.h"

@@ -23,7 +23,7 @@
 #define FRONTEND_REDIS_SCRIPT_CLIENT_SCRIPT_CLIENT_H
 
 #include "common/base/slice.h"
-#include "common/ipc/script_message.h"
+#include "common/protocols/workers/script_message.h"
 #include "frontend/core/worker/request.h"
 
 struct resp;

@@ -1,6 +1,6 @@
 #include "frontend/redis/script_client/script_reservation.h"
 
-#include "common/command/range_check.h"
+#include "common/engine/command/range_check.h"
 #include "common/loop/loop.h"
 #include "frontend/core/session/reservations.h"
 #include "frontend/core/worker/front.h"
@@ -63,7 +63,8 @@ script_reservation_make(
 	}
 	/*
 	 * Reserved ranges still conflict if writes to other keys overflow the
-	 * history (common/command/write_history.h), or if a listed key expires.
+	 * history (common/engine/command/write_history.h), or if a listed key
+	 * expires.
 	 */
 	if (first->reserved > 0)
 		reservation_keys_widen(keys);

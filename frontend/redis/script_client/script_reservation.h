@@ -8,7 +8,7 @@
 #ifndef FRONTEND_REDIS_SCRIPT_CLIENT_SCRIPT_RESERVATION_H
 #define FRONTEND_REDIS_SCRIPT_CLIENT_SCRIPT_RESERVATION_H
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "frontend/redis/script_client/script_call.h"
 
 struct front;

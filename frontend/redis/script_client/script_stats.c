@@ -1,7 +1,7 @@
 #include "frontend/redis/script_client/script_stats.h"
 
-#include "common/ipc/script_counts.h"
-#include "frontend/access/command_set.h"
+#include "common/protocols/workers/script_counts.h"
+#include "common/protocols/access/command_set.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"

@@ -1,6 +1,6 @@
 /*
  * script_stats - adds the commands that a script has called to this worker's
- * statistics (common/ipc/script_counts.h).
+ * statistics (common/protocols/workers/script_counts.h).
  */
 #ifndef FRONTEND_REDIS_SCRIPT_CLIENT_SCRIPT_STATS_H
 #define FRONTEND_REDIS_SCRIPT_CLIENT_SCRIPT_STATS_H

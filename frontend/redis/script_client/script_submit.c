@@ -1,11 +1,11 @@
 /* Turns a client's request into a queued call. */
 #include "common/base/mem_release.h"
-#include "common/types/value_module.h"
+#include "common/engine/types/value_module.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/write_pacing.h"
 #include "frontend/redis/commands/resp_results.h"
-#include "frontend/redis/commands/write_intent.h"
+#include "frontend/redis/commands/transactions/write_intent.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/script_client/script_client_private.h"
 #include "frontend/redis/server/resp_state.h"

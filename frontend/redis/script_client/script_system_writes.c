@@ -2,10 +2,10 @@
 
 #include "common/base/check.h"
 #include "common/codec/append.h"
-#include "common/command/batch.h"
-#include "common/command/key_space.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/key_space.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/protocol/resp_reply.h"
+#include "common/protocols/resp/resp_reply.h"
 #include "frontend/redis/script_client/script_call.h"
 
 /* A script as the client has sent it. */

@@ -1,7 +1,7 @@
 #include "frontend/redis/script_client/script_turns.h"
 
 #include "common/base/arithmetic.h"
-#include "common/ipc/script_message.h"
+#include "common/protocols/workers/script_message.h"
 
 #define TURN_NS 5000000U
 

@@ -11,7 +11,7 @@
 
 #include <stdint.h>
 
-#include "common/quota/shared_file.h"
+#include "common/os/shared_file.h"
 
 enum worker_load {
 	WORKER_IDLE,

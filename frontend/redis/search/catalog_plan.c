@@ -3,9 +3,9 @@
 
 #include "common/base/array.h"
 #include "common/base/mem.h"
-#include "common/command/key_space.h"
-#include "frontend/access/user.h"
-#include "frontend/search/schema/definition.h"
+#include "common/engine/command/key_space.h"
+#include "common/protocols/access/user.h"
+#include "common/protocols/search/definition.h"
 
 static bool
 check_status(struct catalog_plan *plan, enum status status)

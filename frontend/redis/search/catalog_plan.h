@@ -8,7 +8,7 @@
 #ifndef FRONTEND_REDIS_SEARCH_CATALOG_PLAN_H
 #define FRONTEND_REDIS_SEARCH_CATALOG_PLAN_H
 
-#include "common/command/command.h"
+#include "common/engine/command/command.h"
 #include "frontend/redis/search/search_catalog.h"
 
 #define SEARCH_ERROR_NO_RIGHTS \

@@ -6,12 +6,12 @@
 
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "common/command/drop_marker.h"
+#include "common/engine/command/drop_marker.h"
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/session_stop.h"
-#include "frontend/redis/protocol/resp_reply.h"
+#include "common/protocols/resp/resp_reply.h"
 #include "frontend/write_client/write_submit.h"
 
 /* The delay before checking again whether there is room for writes. */

@@ -18,7 +18,7 @@
 #define FRONTEND_REDIS_SEARCH_INDEXER_LINK_H
 
 #include "common/base/status.h"
-#include "frontend/search/schema/search_message.h"
+#include "common/protocols/search/search_message.h"
 
 struct front;
 struct indexer_link;

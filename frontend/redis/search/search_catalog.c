@@ -1,12 +1,12 @@
 #include "frontend/redis/search/search_catalog.h"
 
-#include "common/command/key_space.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
-#include "common/shard/slot_table.h"
-#include "frontend/access/user.h"
-#include "frontend/core/store/tcp_reader.h"
-#include "frontend/search/schema/definition.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
+#include "common/engine/shard/slot_table.h"
+#include "common/protocols/access/user.h"
+#include "common/engine/reader/tcp_reader.h"
+#include "common/protocols/search/definition.h"
 
 #define PAGE_BYTES_MAX (256U << 10)
 

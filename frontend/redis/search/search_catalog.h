@@ -13,7 +13,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/status.h"
-#include "frontend/search/schema/catalog_key.h"
+#include "common/protocols/search/catalog_key.h"
 
 struct key_reader;
 struct user;

@@ -7,7 +7,7 @@
 
 #include "common/loop/loop.h"
 #include "frontend/core/session/session_reads.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/sentinel/sentinel.h"
 #include "frontend/redis/server/resp_state.h"
 

@@ -5,7 +5,7 @@
  * with other writes. The SCAN waits meanwhile, and runs again when the result
  * has come. SCAN must stay available while writes are not, so after a refusal,
  * a lost leader or a timeout the cursor goes to the node's cache instead
- * (frontend/redis/commands/cursor_cache.h).
+ * (frontend/redis/commands/keys/cursor_cache.h).
  *
  * Threads  All on the loop's thread.
  */

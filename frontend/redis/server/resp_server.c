@@ -2,7 +2,7 @@
 
 #include "frontend/core/bus.h"
 #include "frontend/core/session/identity.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_state.h"
 
 static const struct {

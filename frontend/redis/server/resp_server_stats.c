@@ -4,9 +4,9 @@
 
 #include "common/base/mem.h"
 #include "common/metrics/metrics.h"
-#include "frontend/access/command_set.h"
+#include "common/protocols/access/command_set.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/commands/resp_slots.h"
+#include "frontend/redis/commands/transactions/resp_slots.h"
 
 #define NO_INDEX ": no such index"
 

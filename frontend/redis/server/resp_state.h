@@ -6,10 +6,10 @@
 #ifndef FRONTEND_REDIS_SERVER_RESP_STATE_H
 #define FRONTEND_REDIS_SERVER_RESP_STATE_H
 
-#include "frontend/redis/commands/resp_deferred.h"
+#include "frontend/redis/commands/replies/resp_deferred.h"
 #include "frontend/redis/commands/resp_handlers.h"
-#include "frontend/redis/protocol/bridge_format.h"
-#include "frontend/redis/protocol/resp_parser.h"
+#include "common/protocols/resp/bridge_format.h"
+#include "common/protocols/resp/resp_parser.h"
 #include "frontend/core/call/tcp_shared.h"
 
 struct bus_question;

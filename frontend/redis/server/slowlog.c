@@ -6,7 +6,7 @@
 #include "common/codec/append.h"
 #include "common/os/clock.h"
 #include "frontend/core/trace/trace_words.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/client_address.h"
 #include "frontend/redis/server/resp_state.h"
 

@@ -5,7 +5,7 @@
 #ifndef FRONTEND_REDIS_SERVER_WATCH_MEMORY_H
 #define FRONTEND_REDIS_SERVER_WATCH_MEMORY_H
 
-#include "frontend/redis/commands/resp_watch.h"
+#include "frontend/redis/commands/transactions/resp_watch.h"
 
 extern const struct watch_account watch_memory_account;
 

@@ -5,7 +5,7 @@
 #include "common/codec/append.h"
 #include "common/net/stream.h"
 #include "frontend/core/messaging/messages.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
 

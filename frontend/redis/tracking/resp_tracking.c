@@ -4,7 +4,7 @@
 
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
-#include "frontend/redis/protocol/resp_writer.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/tracking/invalidation_targets.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"

@@ -3,7 +3,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
-#include "common/command/limits.h"
+#include "common/base/limits.h"
 #include "common/handover/state_coder.h"
 
 /* Keys or notes processed in one loop iteration. */

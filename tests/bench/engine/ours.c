@@ -15,10 +15,10 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "common/log/log.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
 #include "storaged/engine.h"
 #include "tests/bench/engine/store.h"
 

@@ -7,9 +7,9 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "common/command/batch.h"
-#include "common/command/reply.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/reply.h"
+#include "common/engine/apply/apply.h"
 #include "tests/support/apply/map_store.h"
 
 #define FIXTURE_START_MS 1700000000000u

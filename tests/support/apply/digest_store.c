@@ -4,7 +4,7 @@
 
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
-#include "common/lsm/record/entry.h"
+#include "common/engine/lsm/record/entry.h"
 
 #define CHAINS (1u << 19)
 

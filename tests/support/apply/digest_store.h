@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "storaged/apply/apply.h"
+#include "common/engine/apply/apply.h"
 
 struct digest_record;
 

@@ -6,7 +6,7 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/apply/apply.h"
 #include "tests/support/values/random_command.h"
 
 #define START_MS 1700000000000u

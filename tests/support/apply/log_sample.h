@@ -16,7 +16,7 @@
 #include "common/base/arena.h"
 #include "common/base/buffer.h"
 #include "common/base/rng.h"
-#include "common/command/bundle.h"
+#include "common/engine/command/bundle.h"
 #include "tests/support/apply/map_store.h"
 
 #define LOG_SAMPLE_WRITERS 4

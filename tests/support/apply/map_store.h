@@ -12,8 +12,8 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "common/lsm/record/entry.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/lsm/record/entry.h"
+#include "common/engine/apply/apply.h"
 
 struct map_record;
 

@@ -21,7 +21,7 @@ STATUSES = ("ok", "not_found", "condition_failed", "not_integer", "overflow",
             "too_large", "busy", "unavailable", "no_space", "forbidden",
             "internal", "wrong_type", "moved", "cross_slot")
 NOT_APPLIED, APPLIED, UNKNOWN = 0, 1, 2
-# What ELEMENTS does: common/types/FORMAT.md.
+# What ELEMENTS does: common/engine/types/FORMAT.md.
 PUT_NEW, REMOVE, ADD = 1, 2, 4
 
 HEADER = struct.Struct("<BBBBIQ")

@@ -29,7 +29,7 @@ def compile_driver(case: type[unittest.TestCase], build: str = BUILD) -> str:
                   "tsan": ["-fsanitize=thread"]}
     subprocess.run(
         ["cc", "-Wall", "-Werror", *sanitizers.get(os.path.basename(build), []),
-         "-I" + os.path.join(ROOT, "frontend", "client", "library"),
+         "-I" + os.path.join(ROOT, "common", "client", "library"),
          "-o", program,
          SOURCE, os.path.join(build, "lib", "libkvstore.a"), "-lssl",
          "-lcrypto"], check=True)

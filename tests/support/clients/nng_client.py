@@ -36,7 +36,7 @@ def call_library(function: str, *arguments: Any) -> None:
 
 
 def new_save_request(kind: int) -> bytes:
-    """Returns the payload of SAVE (frontend/workers/saver/FORMAT.md)."""
+    """Returns the payload of SAVE (workers/saver/FORMAT.md)."""
     return struct.pack("<BQ", kind, time.clock_gettime_ns(time.CLOCK_BOOTTIME))
 
 

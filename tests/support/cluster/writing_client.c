@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/command/reply.h"
+#include "common/engine/command/reply.h"
 #include "tests/support/suite.h"
 
 #define HOLD_MS 20

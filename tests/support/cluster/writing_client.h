@@ -15,7 +15,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/rng.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "common/ipc/ipc_client.h"
 #include "common/loop/loop.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/mem.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/lsm/view/view_scan.h"
 #include "common/os/clock.h"
 #include "tests/support/suite.h"
 #include "tests/support/transport/node.h"

@@ -13,7 +13,7 @@
 #include "common/base/buffer.h"
 #include "common/base/rng.h"
 #include "common/loop/loop.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "tests/support/ipc/ipc_peer.h"
 #include "tests/support/cluster/replica_processes.h"
 #include "tests/support/cluster/writing_client.h"

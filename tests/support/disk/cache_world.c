@@ -7,9 +7,9 @@
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/command/bundle.h"
+#include "common/engine/command/bundle.h"
 #include "common/executor/executor.h"
-#include "common/quota/access_log.h"
+#include "common/engine/quota/access_log.h"
 #include "tests/support/disk/small_disk.h"
 #include "tests/support/suite.h"
 

@@ -12,8 +12,8 @@
 #define TESTS_SUPPORT_DISK_CACHE_WORLD_H
 
 #include "common/base/rng.h"
-#include "common/command/batch.h"
-#include "common/quota/usage_page.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/quota/usage_page.h"
 #include "frontend/core/eviction/report_exchange.h"
 #include "storaged/engine.h"
 #include "tests/support/engine/manual_clock.h"

@@ -211,7 +211,7 @@ def generate_kvctl() -> str:
                       escape(summary)])
         sections += ["### kvctl " + verb, escape(summary),
                      fence(usage + "\n\n" + details)]
-    return format_page("frontend/kvctl/cli/verbs_*.def", "kvctl reference", [
+    return format_page("kvctl/cli/verbs_*.def", "kvctl reference", [
         KVCTL_INTRODUCTION, format_table(["verb", "purpose"], index),
         "## Common options", fence(options), "## Exit codes", fence(exit_codes),
         "## Verbs", *sections])

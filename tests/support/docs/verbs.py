@@ -8,7 +8,7 @@ from support.docs.manual import ROOT
 
 def list_verbs() -> list[str]:
     text = ""
-    for path in sorted(glob.glob(ROOT + "/frontend/kvctl/cli/verbs_*.def")):
+    for path in sorted(glob.glob(ROOT + "/kvctl/cli/verbs_*.def")):
         with open(path) as file:
             text += file.read()
     verbs = re.findall(r'^VERB\("([^"]+)", (?:NULL|"([^"]+)")', text, re.M)

@@ -7,9 +7,12 @@ import re
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 KIB, MIB = 1 << 10, 1 << 20
 DOCUMENT_DEPTH_MAX = 128  # docs/use/json.md
-DIRECTORIES = ("common/command", "common/document", "common/types",
-               "storaged/apply", "frontend/core", "frontend/redis",
-               "frontend/search", "frontend/workers/script")
+SOURCES = ("common/base/limits.h", *(directory + "/**/*.[ch]" for directory in (
+    "common/engine/command", "common/engine/document", "common/engine/types",
+    "common/engine/apply", "common/engine/reader", "common/protocols/resp",
+    "common/protocols/rdb", "common/protocols/search", "frontend/core",
+    "frontend/redis", "frontend/http/bridge", "workers/indexer/search",
+    "workers/script")))
 
 TABLE_ROW = re.compile(r"^\|.*\| (?:over |.* to )?([\d,]+) ?(\w*).* "
                        r"\| `([A-Z_]+)` \|$", re.MULTILINE)
@@ -29,8 +32,7 @@ def read_constants() -> list[tuple[str, int]]:
     the same name."""
     definitions = [
         (name, C_TYPES.sub("", text).replace("/", "//"))
-        for directory in DIRECTORIES
-        for path in sorted((ROOT / directory).rglob("*.[ch]"))
+        for pattern in SOURCES for path in sorted(ROOT.glob(pattern))
         for name, text in DEFINITION.findall(
             path.read_text().replace("\\\n\t", ""))]
     texts = dict(definitions)

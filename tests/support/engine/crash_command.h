@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "common/base/rng.h"
-#include "common/command/command.h"
+#include "common/engine/command/command.h"
 
 #define CRASH_KEYS 150 /* "key-000" and on, and as many with a suffix "n" */
 #define CRASH_VALUE_BYTES 500

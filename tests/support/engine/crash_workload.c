@@ -6,7 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/path.h"
 #include "tests/support/engine/crash_command.h"
 #include "tests/support/engine/engine_driver.h"

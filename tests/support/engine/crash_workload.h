@@ -19,7 +19,7 @@
 #include <stddef.h>
 
 #include "common/base/rng.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "storaged/engine.h"
 #include "tests/support/engine/crash_command.h"
 #include "tests/support/engine/kv_model.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/file.h"
 #include "storaged/manifest/manifest.h"
 #include "tests/support/suite.h"

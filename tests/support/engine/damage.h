@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "common/base/buffer.h"
-#include "common/lsm/table/compression.h"
+#include "common/engine/lsm/table/compression.h"
 #include "common/os/path.h"
 #include "tests/support/engine/crash_workload.h"
 #include "tests/support/scratch.h"

@@ -5,8 +5,8 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
 #include "tests/support/values/random_elements.h"
 #include "tests/support/values/plain_opaque.h"
 

@@ -11,7 +11,7 @@
 #define TESTS_SUPPORT_ENGINE_ENGINE_DRIVER_H
 
 #include "common/base/rng.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "storaged/engine.h"
 #include "tests/support/engine/kv_model.h"
 #include "tests/support/engine/manual_clock.h"

@@ -9,8 +9,8 @@
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
-#include "common/command/key_space.h"
-#include "common/types/elements.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/types/elements.h"
 #include "tests/support/values/plain_ordered.h"
 
 void

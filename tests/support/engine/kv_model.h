@@ -12,8 +12,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/command/command.h"
-#include "common/types/value_type.h"
+#include "common/engine/command/command.h"
+#include "common/engine/types/value_type.h"
 
 struct kv_model_entry {
 	char *key; /* NUL-terminated */
@@ -34,10 +34,11 @@ void kv_model_deinit(struct kv_model *model);
 void kv_model_copy(struct kv_model *to, const struct kv_model *from);
 
 /*
- * Keys of the model are what stands in the store (common/command/key_space.h);
- * none of the tests' begins with 0xff, so that the mark is one byte. The first
- * command with a second database brings the last key of all, though its group
- * may fail: to be called for each, before it is applied.
+ * Keys of the model are what stands in the store
+ * (common/engine/command/key_space.h); none of the tests' begins with 0xff, so
+ * that the mark is one byte. The first command with a second database brings
+ * the last key of all, though its group may fail: to be called for each, before
+ * it is applied.
  */
 void kv_model_note(struct kv_model *model, const struct command *command);
 

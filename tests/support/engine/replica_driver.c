@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "common/base/check.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
 #include "tests/support/suite.h"
 
 void

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 #include "common/base/check.h"
-#include "common/lsm/record/entry.h"
+#include "common/engine/lsm/record/entry.h"
 #include "common/store/store_identity.h"
 #include "common/store/store_layout.h"
 #include "storaged/manifest/manifest.h"

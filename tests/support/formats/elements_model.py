@@ -1,4 +1,4 @@
-"""The effect of mutations on large values, per common/types/FORMAT.md.
+"""The effect of mutations on large values, per common/engine/types/FORMAT.md.
 
 Like format_reader.py, this is written from the specification. That it produces
 the same entries as the engine shows that another program could apply the same

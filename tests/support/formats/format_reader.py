@@ -1,5 +1,5 @@
-"""Reads a data directory by storaged/FORMAT.md, common/command/FORMAT.md and
-common/types/FORMAT.md.
+"""Reads a data directory by storaged/FORMAT.md,
+common/engine/command/FORMAT.md and common/engine/types/FORMAT.md.
 
 Written from these texts, not from the code: that it reads what the engine has
 written shows that they say everything. It checks every checksum and rule that

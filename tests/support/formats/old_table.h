@@ -7,8 +7,8 @@
 #ifndef TESTS_SUPPORT_FORMATS_OLD_TABLE_H
 #define TESTS_SUPPORT_FORMATS_OLD_TABLE_H
 
-#include "common/lsm/table/table_builder.h"
-#include "common/lsm/table/table_summary.h"
+#include "common/engine/lsm/table/table_builder.h"
+#include "common/engine/lsm/table/table_summary.h"
 
 /* Replaces the file that was built with `options`, and updates its summary. */
 void old_table_convert(const char *path, const struct table_options *options,

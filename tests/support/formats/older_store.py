@@ -1,8 +1,8 @@
 """Stores and clusters with the formats of earlier releases.
 
 An *upgraded* one has the write rules with which a release creates it. An
-*older* one is below the floor (common/command/format_floor.h): release 0.5.0
-makes it, as if it had taken it over from 0.4.0.
+*older* one is below the floor (common/engine/command/format_floor.h): release
+0.5.0 makes it, as if it had taken it over from 0.4.0.
 """
 
 import contextlib

@@ -1,5 +1,5 @@
-"""Lists, sorted sets and streams, per common/types/FORMAT.md: how a store holds
-them, and how a batch changes them.
+"""Lists, sorted sets and streams, per common/engine/types/FORMAT.md: how a
+store holds them, and how a batch changes them.
 
 Like format_reader.py, this is written from the specification. Mutations are
 applied to plain Python lists, to check that trees and heads have the same

@@ -11,7 +11,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "common/loop/loop.h"
 #include "common/os/random.h"
 #include "tests/support/ipc/ipc_peer.h"

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "common/lsm/table/table_reader.h"
+#include "common/engine/lsm/table/table_reader.h"
 #include "common/os/file.h"
 #include "common/store/store_identity.h"
 #include "common/store/store_layout.h"

@@ -8,9 +8,9 @@
 
 #include "common/base/arena.h"
 #include "common/base/rng.h"
-#include "common/lsm/record/entry.h"
-#include "common/lsm/table/table_builder.h"
-#include "common/lsm/table/table_summary.h"
+#include "common/engine/lsm/record/entry.h"
+#include "common/engine/lsm/table/table_builder.h"
+#include "common/engine/lsm/table/table_summary.h"
 
 #define SAMPLE_NUMBER 7
 

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "frontend/workers/script/lua/libraries.h"
+#include "workers/script/lua/libraries.h"
 
 #define NEVER (-1L)
 

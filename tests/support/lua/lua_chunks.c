@@ -11,7 +11,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "frontend/workers/script/lua/libraries.h"
+#include "workers/script/lua/libraries.h"
 
 static void
 run(lua_State *lua, const char *chunk, size_t size)

@@ -1,1 +1,1 @@
-$(call library,tests/support/lua,lua_check.c,common/base frontend/workers/script/lua,)
+$(call library,tests/support/lua,lua_check.c,common/base workers/script/lua,)

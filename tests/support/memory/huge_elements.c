@@ -4,10 +4,10 @@
 #include <xxhash.h>
 
 #include "common/base/check.h"
-#include "common/types/field_change.h"
-#include "common/types/ordered_change.h"
-#include "common/types/sorted_set.h"
-#include "frontend/core/store/value_view.h"
+#include "common/engine/types/field_change.h"
+#include "common/engine/types/ordered_change.h"
+#include "common/engine/types/sorted_set.h"
+#include "common/engine/reader/value_view.h"
 
 #define KEY slice_of_string("huge")
 #define TTL_MS 1000000u

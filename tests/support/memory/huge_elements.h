@@ -5,8 +5,8 @@
 #ifndef TESTS_SUPPORT_MEMORY_HUGE_ELEMENTS_H
 #define TESTS_SUPPORT_MEMORY_HUGE_ELEMENTS_H
 
-#include "common/command/batch.h"
-#include "common/types/large.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/types/large.h"
 #include "tests/support/memory/memory_store.h"
 
 #define HUGE_NAME_BYTES_MIN 4u

@@ -13,8 +13,8 @@
 #include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_request.h"
 #include "tests/support/memory/memory_door.h"
 
 #define PEERS_MAX 16

@@ -2,10 +2,10 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/command/batch.h"
-#include "common/command/key_space.h"
-#include "common/lsm/record/entry.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/lsm/record/entry.h"
+#include "common/engine/apply/apply.h"
 
 struct memory_store {
 	struct entry *entries; /* sorted; keys and values are owned */

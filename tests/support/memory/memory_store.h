@@ -9,8 +9,8 @@
 
 #include "common/base/slice.h"
 #include "common/base/status.h"
-#include "common/command/reply.h"
-#include "frontend/core/store/tcp_store.h"
+#include "common/engine/command/reply.h"
+#include "common/engine/reader/tcp_store.h"
 
 struct batch_builder;
 struct memory_store;

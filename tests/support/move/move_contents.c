@@ -2,10 +2,10 @@
 
 #include "common/base/check.h"
 #include "common/codec/checksum.h"
-#include "common/lsm/view/view_reader.h"
-#include "common/lsm/view/view_scan.h"
-#include "common/types/hash_fields.h"
-#include "common/types/large.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_scan.h"
+#include "common/engine/types/hash_fields.h"
+#include "common/engine/types/large.h"
 #include "tests/support/apply/apply_fixture.h"
 #include "tests/support/suite.h"
 

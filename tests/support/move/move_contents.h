@@ -5,7 +5,7 @@
 #ifndef TESTS_SUPPORT_MOVE_MOVE_CONTENTS_H
 #define TESTS_SUPPORT_MOVE_MOVE_CONTENTS_H
 
-#include "common/lsm/record/entry.h"
+#include "common/engine/lsm/record/entry.h"
 
 struct apply_fixture;
 struct view_reader;

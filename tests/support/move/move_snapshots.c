@@ -2,7 +2,7 @@
 
 #include <sys/stat.h>
 
-#include "common/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/file.h"
 #include "tests/support/suite.h"
 

@@ -5,7 +5,7 @@
 #ifndef TESTS_SUPPORT_MOVE_MOVE_SNAPSHOTS_H
 #define TESTS_SUPPORT_MOVE_MOVE_SNAPSHOTS_H
 
-#include "common/shard/shard_fence.h"
+#include "common/engine/shard/shard_fence.h"
 #include "tests/support/move/move_world.h"
 
 struct snapshot {

@@ -8,9 +8,9 @@
 #ifndef TESTS_SUPPORT_MOVE_MOVE_WORLD_H
 #define TESTS_SUPPORT_MOVE_MOVE_WORLD_H
 
-#include "common/move/move_driver.h"
-#include "common/shard/move_step.h"
-#include "common/shard/slot_table.h"
+#include "common/engine/move/move_driver.h"
+#include "common/engine/shard/move_step.h"
+#include "common/engine/shard/slot_table.h"
 #include "storaged/engine.h"
 #include "tests/support/apply/apply_fixture.h"
 #include "tests/support/engine/manual_clock.h"

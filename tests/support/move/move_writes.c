@@ -3,10 +3,10 @@
 #include <stdio.h>
 
 #include "common/base/check.h"
-#include "common/command/system_keys.h"
-#include "common/types/field_change.h"
-#include "common/types/group_change.h"
-#include "common/types/stream_groups.h"
+#include "common/engine/command/system_keys.h"
+#include "common/engine/types/field_change.h"
+#include "common/engine/types/group_change.h"
+#include "common/engine/types/stream_groups.h"
 #include "tests/support/values/plain_opaque.h"
 
 #define STRING_BYTES 20000u

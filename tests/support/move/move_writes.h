@@ -4,7 +4,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/rng.h"
-#include "common/command/command.h"
+#include "common/engine/command/command.h"
 
 enum sample_kind {
 	KIND_STRING,

@@ -12,7 +12,7 @@ from support.nodes.kvctl import kvctl
 from support.nodes.metrics import metric, scrape
 from support.nodes.node import PATIENCE, Node
 
-RULES = "frontend/workers/exporter/alerts.yaml"
+RULES = "workers/exporter/alerts.yaml"
 
 
 def target_time(node: Node, kind: str, target: str) -> float | None:

@@ -9,9 +9,9 @@
 #include <time.h>
 
 #include "common/base/check.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "common/log/log.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/apply/apply.h"
 
 /* The linker knows these by their second names. */
 __typeof__(apply_batch) apply_unharmed __asm__("__real_apply_batch");

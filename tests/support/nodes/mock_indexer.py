@@ -1,5 +1,5 @@
 """Takes the place of a test node's indexer, so that the test decides when and
-how each query ends. frontend/search/schema/search_message.h has the statuses.
+how each query ends. common/protocols/search/search_message.h has the statuses.
 """
 
 import contextlib

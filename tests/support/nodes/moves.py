@@ -1,5 +1,5 @@
 """Starts and watches moves by the binary protocol, as kvctl does. The bytes are
-in common/shard/FORMAT.md."""
+in common/engine/shard/FORMAT.md."""
 
 import re
 import struct

@@ -1,4 +1,4 @@
-"""Decodes the reply to the operation `shard` (common/shard/FORMAT.md)."""
+"""Decodes the reply to `shard` (common/engine/shard/FORMAT.md)."""
 
 from contextlib import closing
 from dataclasses import dataclass

@@ -14,7 +14,8 @@ from support.nodes.node import BUILD, Node, add_variables, alive
 
 LIBRARY = os.path.join(BUILD, "tests/support/nodes/sync_points.so")
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "../../.."))
-SOURCES = ("common", "frontend", "replicator", "storaged", "supervisor")
+SOURCES = ("common", "frontend", "kvctl", "replicator", "storaged",
+           "supervisor", "workers")
 POINT = re.compile(rb'sync_point(?:_skips)?\(\s*"([^"]+)"')
 
 # As in sync_points.c.

@@ -1,6 +1,7 @@
 /*
  * Replaces routing_check() in a frontend for tests. Every request then reaches
- * the checks of the store, on which safety rests (common/shard/README.md).
+ * the checks of the store, on which safety rests
+ * (common/engine/shard/README.md).
  */
 #include "frontend/core/session/routing.h"
 

@@ -17,7 +17,7 @@ from support.nodes.worker_exits import check_exits
 from support.polling import is_overdue, pause_polling
 from support.redis import redis_server
 
-LAUNCHER = os.path.abspath(os.path.join(BUILD, "packaging/redis/redis-server"))
+LAUNCHER = os.path.abspath(os.path.join(BUILD, "workers/launcher/redis-server"))
 
 
 class Launcher(unittest.TestCase):

@@ -56,7 +56,7 @@ class Words:
 
     def limit(self):
         """A text about as long as where its size, or that of the value it is
-        in, is written otherwise or refused (common/types/FORMAT.md)."""
+        in, is written otherwise or refused (common/engine/types/FORMAT.md)."""
         chosen = self.chosen
         return b"y" * pick(chosen, 127, 128, 127, 128, 127, 128, 16383, 16384,
                            65520 + chosen.randrange(20))

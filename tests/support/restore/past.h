@@ -9,7 +9,7 @@
 #define TESTS_SUPPORT_RESTORE_PAST_H
 
 #include "common/base/rng.h"
-#include "common/shard/slot_table.h"
+#include "common/engine/shard/slot_table.h"
 
 #define PAST_URL "s3://backups/shop"
 #define PAST_EVENTS 40

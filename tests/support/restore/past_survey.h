@@ -7,7 +7,7 @@
 #ifndef TESTS_SUPPORT_RESTORE_PAST_SURVEY_H
 #define TESTS_SUPPORT_RESTORE_PAST_SURVEY_H
 
-#include "frontend/kvctl/restore/survey.h"
+#include "kvctl/backup/restore/survey.h"
 #include "tests/support/restore/past.h"
 
 /* Leaves out the pruned backups. Release the result with survey_deinit(). */

@@ -1,5 +1,5 @@
 """Uploads a standalone node's archive as release 0.5.0 did
-(frontend/kvctl/bucket/FORMAT.md, "The archive's first layout")."""
+(kvctl/backup/bucket/FORMAT.md, "The archive's first layout")."""
 
 import hashlib
 import json

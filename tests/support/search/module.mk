@@ -1,1 +1,1 @@
-$(call library,tests/support/search,small_index.c,frontend/search,)
+$(call library,tests/support/search,small_index.c,workers/indexer/search,)

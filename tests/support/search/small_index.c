@@ -2,7 +2,7 @@
 
 #include "common/base/check.h"
 #include "common/base/text.h"
-#include "frontend/search/segment/segment_add.h"
+#include "workers/indexer/search/segment/segment_add.h"
 
 struct document {
 	struct named named;

@@ -2,7 +2,7 @@
 #ifndef TESTS_SUPPORT_SEARCH_SMALL_INDEX_H
 #define TESTS_SUPPORT_SEARCH_SMALL_INDEX_H
 
-#include "frontend/search/command/cursors.h"
+#include "workers/indexer/search/command/cursors.h"
 
 #define SMALL_INDEX_WORDS_MAX 128U
 

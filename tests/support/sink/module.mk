@@ -1,2 +1,2 @@
 $(call library,tests/support/sink,scripted_sink.c,\
-    common/base common/command common/ipc tests/support,)
+    common/base common/engine/command common/ipc tests/support,)

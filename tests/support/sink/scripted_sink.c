@@ -4,8 +4,8 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/command/batch.h"
-#include "common/command/reply.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/reply.h"
 #include "common/ipc/ipc_server.h"
 #include "tests/support/suite.h"
 

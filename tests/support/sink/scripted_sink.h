@@ -15,7 +15,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
-#include "common/command/limits.h"
+#include "common/base/limits.h"
 #include "tests/support/scratch.h"
 
 #define SINK_WRITERS_MAX 64

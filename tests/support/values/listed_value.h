@@ -1,6 +1,7 @@
 /*
  * listed_value - computes the value that a replacing mutation creates
- * (common/types/elements.h), without a store. Elements keep the given order.
+ * (common/engine/types/elements.h), without a store. Elements keep the given
+ * order.
  */
 #ifndef TESTS_SUPPORT_VALUES_LISTED_VALUE_H
 #define TESTS_SUPPORT_VALUES_LISTED_VALUE_H
@@ -8,7 +9,7 @@
 #include <string.h>
 
 #include "common/base/arena.h"
-#include "common/types/elements.h"
+#include "common/engine/types/elements.h"
 
 static inline struct slice
 listed_value(struct slice list, struct arena *memory)

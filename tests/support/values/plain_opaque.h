@@ -2,7 +2,7 @@
 #ifndef TESTS_SUPPORT_VALUES_PLAIN_OPAQUE_H
 #define TESTS_SUPPORT_VALUES_PLAIN_OPAQUE_H
 
-#include "common/types/value_type.h"
+#include "common/engine/types/value_type.h"
 
 #define PLAIN_OPAQUE ((enum value_type)13)
 

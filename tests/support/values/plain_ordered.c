@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "common/types/ordered_change.h"
-#include "common/types/packed.h"
-#include "common/types/sorted_set.h"
+#include "common/engine/types/ordered_change.h"
+#include "common/engine/types/packed.h"
+#include "common/engine/types/sorted_set.h"
 
 struct row {
 	struct element *list;

@@ -1,6 +1,6 @@
 /*
  * plain_ordered - what an ELEMENTS does to a list or a sorted set, on an array:
- * slow, and plain enough to be right (common/types/FORMAT.md).
+ * slow, and plain enough to be right (common/engine/types/FORMAT.md).
  */
 #ifndef TESTS_SUPPORT_VALUES_PLAIN_ORDERED_H
 #define TESTS_SUPPORT_VALUES_PLAIN_ORDERED_H

@@ -4,7 +4,7 @@
 
 #include "common/base/check.h"
 #include "common/codec/decimal.h"
-#include "common/types/elements.h"
+#include "common/engine/types/elements.h"
 #include "tests/support/values/random_elements.h"
 #include "tests/support/values/plain_opaque.h"
 

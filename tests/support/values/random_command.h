@@ -13,7 +13,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/rng.h"
-#include "common/command/command.h"
+#include "common/engine/command/command.h"
 
 struct random_command_options {
 	size_t key_count; /* distinct keys */

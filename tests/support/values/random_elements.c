@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "common/types/elements.h"
-#include "common/types/ordered_change.h"
-#include "common/types/sorted_set.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/ordered_change.h"
+#include "common/engine/types/sorted_set.h"
 
 #define COUNT_MAX 4
 

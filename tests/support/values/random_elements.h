@@ -9,8 +9,8 @@
 #include <stdint.h>
 
 #include "common/base/rng.h"
-#include "common/command/command.h"
-#include "common/types/value_type.h"
+#include "common/engine/command/command.h"
+#include "common/engine/types/value_type.h"
 
 #define RANDOM_ELEMENTS_BYTES 64
 

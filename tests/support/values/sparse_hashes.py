@@ -1,4 +1,4 @@
-"""Sparse hashes (common/types/FORMAT.md), for the tests of their readers."""
+"""Sparse hashes (common/engine/types/FORMAT.md), for testing their readers."""
 
 import itertools
 

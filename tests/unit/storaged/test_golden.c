@@ -1,23 +1,24 @@
 /*
  * The golden files of tests/golden: one of each format in storaged/FORMAT.md
- * and common/command/FORMAT.md but tables, which common/lsm/table tests. What
- * they hold encodes to their very bytes, and they decode to it. They change
- * only with a format's version. With GOLDEN_WRITE=1 they are written anew.
+ * and common/engine/command/FORMAT.md but tables, which common/engine/lsm/table
+ * tests. What they hold encodes to their very bytes, and they decode to it.
+ * They change only with a format's version. With GOLDEN_WRITE=1 they are
+ * written anew.
  */
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/command/batch.h"
-#include "common/command/bundle.h"
-#include "common/command/key_space.h"
-#include "common/command/reply.h"
-#include "common/journal/journal.h"
-#include "common/lsm/view/control.h"
-#include "common/lsm/view/view_description.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/bundle.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/command/reply.h"
+#include "common/engine/journal/journal.h"
+#include "common/engine/lsm/view/control.h"
+#include "common/engine/lsm/view/view_description.h"
 #include "common/os/file.h"
 #include "common/store/store_identity.h"
-#include "common/types/elements.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/apply/apply.h"
 #include "storaged/manifest/edit.h"
 #include "storaged/manifest/manifest.h"
 #include "tests/support/apply/map_store.h"

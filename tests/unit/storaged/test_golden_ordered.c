@@ -6,10 +6,10 @@
  */
 #include <stdio.h>
 
-#include "common/types/elements.h"
-#include "common/types/ordered_change.h"
-#include "common/types/sorted_set.h"
-#include "common/types/stream.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/ordered_change.h"
+#include "common/engine/types/sorted_set.h"
+#include "common/engine/types/stream.h"
 #include "tests/support/apply/apply_fixture.h"
 #include "tests/support/golden.h"
 #include "tests/support/suite.h"

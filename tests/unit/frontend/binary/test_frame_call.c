@@ -1,11 +1,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/command/batch.h"
-#include "common/types/elements.h"
-#include "frontend/protocol/frame_format.h"
-#include "frontend/protocol/frame_reply.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/types/elements.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_reply.h"
+#include "common/protocols/binary/frame_request.h"
 #include "tests/support/memory/memory_door.h"
 #include "tests/support/memory/memory_store.h"
 #include "tests/support/suite.h"

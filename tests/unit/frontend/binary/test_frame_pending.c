@@ -1,7 +1,7 @@
-#include "common/command/reply.h"
-#include "common/types/elements.h"
+#include "common/engine/command/reply.h"
+#include "common/engine/types/elements.h"
 #include "frontend/binary/frame_pending.h"
-#include "frontend/protocol/frame_reply.h"
+#include "common/protocols/binary/frame_reply.h"
 #include "tests/support/suite.h"
 
 /* No retry can help, so the status must not be `busy`. */

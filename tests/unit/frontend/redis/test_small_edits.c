@@ -1,8 +1,8 @@
 /* A transaction that small_edits_match() accepts has a small estimate. */
 #include "common/base/check.h"
-#include "common/types/elements.h"
-#include "common/types/ordered_change.h"
-#include "frontend/core/store/tcp_store.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/ordered_change.h"
+#include "common/engine/reader/tcp_store.h"
 #include "frontend/redis/small_edits.h"
 #include "frontend/core/call/tcp_copies.h"
 #include "tests/support/memory/memory_store.h"

@@ -1,6 +1,6 @@
 /* test_write_batch - a batch that is taken apart when space is short. */
-#include "common/shard/slot.h"
-#include "common/types/elements.h"
+#include "common/engine/shard/slot.h"
+#include "common/engine/types/elements.h"
 #include "frontend/write_client/write_batch.h"
 #include "frontend/write_client/write_client.h"
 #include "tests/support/suite.h"

@@ -4,7 +4,7 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/rng.h"
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "common/loop/loop.h"
 #include "frontend/write_client/write_submit.h"
 #include "tests/support/sink/scripted_sink.h"

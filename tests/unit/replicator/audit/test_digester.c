@@ -5,7 +5,7 @@
 #include "replicator/audit/digester.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
-#include "tests/unit/common/lsm/view/mini_store.h"
+#include "tests/unit/common/engine/lsm/view/mini_store.h"
 
 struct fixture {
 	struct scratch scratch;

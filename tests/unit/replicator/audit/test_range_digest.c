@@ -4,7 +4,7 @@
 #include "replicator/audit/range_digest.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
-#include "tests/unit/common/lsm/view/mini_store.h"
+#include "tests/unit/common/engine/lsm/view/mini_store.h"
 
 #define KEYS 300
 #define STEPS 3000

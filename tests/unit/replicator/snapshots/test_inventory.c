@@ -1,6 +1,6 @@
 #include "replicator/snapshots/inventory.h"
 
-#include "common/lsm/table/table_renumber.h"
+#include "common/engine/lsm/table/table_renumber.h"
 #include "tests/support/suite.h"
 
 static struct listed_table tables[] = {

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "common/command/batch.h"
+#include "common/engine/command/batch.h"
 #include "tests/support/suite.h"
 
 /*

@@ -1,10 +1,10 @@
 /* The time of the next expiry, among the deadlines that were noted. */
 #include <string.h>
 
-#include "common/command/batch.h"
-#include "common/shard/move_step.h"
-#include "common/types/field_change.h"
-#include "common/types/hash_fields.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/shard/move_step.h"
+#include "common/engine/types/field_change.h"
+#include "common/engine/types/hash_fields.h"
 #include "replicator/writes/deadlines.h"
 #include "tests/support/suite.h"
 

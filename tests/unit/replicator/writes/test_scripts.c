@@ -9,10 +9,10 @@
 
 #include "common/base/buffer.h"
 #include "common/codec/append.h"
-#include "common/command/batch.h"
-#include "common/command/key_space.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/command/key_space.h"
 #include "common/ipc/ipc_server.h"
-#include "common/ipc/script_message.h"
+#include "common/protocols/workers/script_message.h"
 #include "common/loop/loop.h"
 #include "common/os/path.h"
 #include "tests/support/scratch.h"

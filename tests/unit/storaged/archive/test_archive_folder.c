@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 
 #include "common/base/check.h"
-#include "common/journal/journal_format.h"
+#include "common/engine/journal/journal_format.h"
 #include "common/os/file.h"
 #include "storaged/archive/archive_list.h"
 #include "tests/support/scratch.h"

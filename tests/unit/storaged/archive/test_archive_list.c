@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "common/command/batch.h"
-#include "common/journal/journal.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/journal/journal.h"
 #include "common/os/archive_state.h"
 #include "common/os/time_note.h"
 #include "storaged/archive/archive_folder.h"

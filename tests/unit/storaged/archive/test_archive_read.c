@@ -4,8 +4,8 @@
 
 #include "common/base/check.h"
 #include "common/codec/integer.h"
-#include "common/command/bundle.h"
-#include "common/journal/journal.h"
+#include "common/engine/command/bundle.h"
+#include "common/engine/journal/journal.h"
 #include "storaged/manifest/catalog.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"

@@ -1,8 +1,8 @@
 #include "storaged/archive/archive_restore.h"
 
 #include "common/base/check.h"
-#include "common/command/batch.h"
-#include "common/journal/journal.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/journal/journal.h"
 #include "common/os/file.h"
 #include "common/store/store_layout.h"
 #include "storaged/manifest/catalog.h"

@@ -5,8 +5,8 @@
 #include <sys/stat.h>
 
 #include "common/base/check.h"
-#include "common/journal/journal.h"
-#include "common/journal/journal_copy.h"
+#include "common/engine/journal/journal.h"
+#include "common/engine/journal/journal_copy.h"
 #include "common/os/archive_state.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"

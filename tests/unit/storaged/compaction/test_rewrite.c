@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "common/base/mem.h"
-#include "common/lsm/record/iterator.h"
-#include "common/lsm/table/table_reader.h"
+#include "common/engine/lsm/record/iterator.h"
+#include "common/engine/lsm/table/table_reader.h"
 #include "common/store/store_layout.h"
 #include "storaged/compaction/rewrite.h"
 #include "tests/support/disk/fault_file_system.h"

@@ -1,6 +1,6 @@
 /* The order of memtables, of which some are made ahead on another thread. */
 #include "common/executor/executor.h"
-#include "storaged/apply/apply.h"
+#include "common/engine/apply/apply.h"
 #include "storaged/manifest/shard_files.h"
 #include "storaged/options/lanes.h"
 #include "storaged/options/shard_config.h"

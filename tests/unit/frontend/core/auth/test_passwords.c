@@ -3,7 +3,7 @@
 
 #include "common/codec/append.h"
 #include "common/loop/loop.h"
-#include "frontend/access/secret.h"
+#include "common/protocols/access/secret.h"
 #include "frontend/core/auth/hash_permits.h"
 #include "frontend/core/auth/passwords.h"
 #include "tests/support/scratch.h"

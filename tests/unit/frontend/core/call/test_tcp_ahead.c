@@ -3,9 +3,9 @@
 
 #include "common/base/buffer.h"
 #include "common/base/rng.h"
-#include "frontend/protocol/frame_request.h"
+#include "common/protocols/binary/frame_request.h"
 #include "frontend/core/call/tcp_ahead.h"
-#include "frontend/core/store/tcp_store.h"
+#include "common/engine/reader/tcp_store.h"
 #include "tests/support/suite.h"
 
 static size_t

@@ -1,6 +1,6 @@
 #include "frontend/core/session/reservations.h"
 
-#include "common/command/range_check.h"
+#include "common/engine/command/range_check.h"
 #include "common/loop/loop.h"
 #include "common/worker/settings.h"
 #include "frontend/core/worker/front.h"

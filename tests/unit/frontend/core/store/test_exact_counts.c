@@ -6,7 +6,7 @@
 #include "frontend/core/store/exact_counts.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
-#include "tests/unit/common/lsm/view/mini_store.h"
+#include "tests/unit/common/engine/lsm/view/mini_store.h"
 
 #define KEYS 1600u
 #define NEVER UINT64_MAX

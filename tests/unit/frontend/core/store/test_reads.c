@@ -9,7 +9,7 @@
 #include "frontend/core/store/reads.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
-#include "tests/unit/common/lsm/view/mini_store.h"
+#include "tests/unit/common/engine/lsm/view/mini_store.h"
 
 #define PATIENCE_MS 20000
 #define CLIENTS 3

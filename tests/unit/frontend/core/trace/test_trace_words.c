@@ -1,10 +1,10 @@
 #include <string.h>
 
 #include "common/base/buffer.h"
-#include "common/command/batch.h"
-#include "common/types/elements.h"
-#include "common/types/ordered_change.h"
-#include "common/types/sorted_set.h"
+#include "common/engine/command/batch.h"
+#include "common/engine/types/elements.h"
+#include "common/engine/types/ordered_change.h"
+#include "common/engine/types/sorted_set.h"
 #include "frontend/core/worker/request.h"
 #include "frontend/core/trace/trace_words.h"
 #include "tests/support/suite.h"

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "common/base/check.h"
-#include "common/feed/feed_writer.h"
+#include "common/engine/feed/feed_writer.h"
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
 #include "common/worker/settings.h"
@@ -14,7 +14,7 @@
 #include "frontend/core/session/session.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
-#include "tests/unit/common/lsm/view/mini_store.h"
+#include "tests/unit/common/engine/lsm/view/mini_store.h"
 
 #define RING_BYTES (1u << 20)
 #define TICK_MS 5

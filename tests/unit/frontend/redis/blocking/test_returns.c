@@ -1,7 +1,7 @@
 #include "frontend/redis/blocking/returns.h"
 
 #include "common/loop/loop.h"
-#include "common/types/packed.h"
+#include "common/engine/types/packed.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session.h"
 #include "frontend/write_client/write_client.h"

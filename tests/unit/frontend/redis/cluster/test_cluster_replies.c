@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "common/base/buffer.h"
-#include "common/shard/shard_map.h"
+#include "common/engine/shard/shard_map.h"
 #include "frontend/redis/cluster/cluster_replies.h"
 #include "frontend/redis/cluster/cluster_topology.h"
 #include "tests/support/suite.h"

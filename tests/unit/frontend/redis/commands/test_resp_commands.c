@@ -507,7 +507,7 @@ expect_count(
 enum {
 	COMMANDS = 0
 #define RESP_COMMAND(...) +1
-#include "frontend/redis/table/redis_commands.def"
+#include "common/protocols/commands/redis_commands.def"
 };
 
 static void

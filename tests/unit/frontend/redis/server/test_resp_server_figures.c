@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "common/metrics/metrics.h"
-#include "frontend/access/command_set.h"
+#include "common/protocols/access/command_set.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_server_stats.h"
 #include "tests/support/suite.h"

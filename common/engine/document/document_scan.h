@@ -1,0 +1,64 @@
+/*
+ * document_scan - finds special bytes in JSON text, 16 bytes at a time.
+ *
+ * Each function returns the first such byte from `at` on, or `end`. The
+ * compiler turns the vectors into SSE2 or NEON instructions.
+ */
+#ifndef COMMON_ENGINE_DOCUMENT_DOCUMENT_SCAN_H
+#define COMMON_ENGINE_DOCUMENT_DOCUMENT_SCAN_H
+
+#include <stdint.h>
+#include <string.h>
+
+#include "common/codec/integer.h"
+
+#define SCAN_BYTES 16
+
+/* The bytes are signed, so those beyond ASCII are negative. */
+typedef int8_t scan_vector __attribute__((vector_size(SCAN_BYTES)));
+
+/* Returns the index of the first true byte, or SCAN_BYTES. */
+static inline int
+scan_first(scan_vector found)
+{
+	uint64_t low = u64_load((const uint8_t *)&found);
+	uint64_t high = u64_load((const uint8_t *)&found + 8);
+
+	if (low != 0)
+		return __builtin_ctzll(low) / 8;
+	return high != 0 ? 8 + __builtin_ctzll(high) / 8 : SCAN_BYTES;
+}
+
+/* `condition` tests `byte`, which is a vector except near the end. */
+#define SCAN_FUNCTION(name, condition)                             \
+	static inline const uint8_t *name(                         \
+	    const uint8_t *at, const uint8_t *end)                 \
+	{                                                          \
+		for (; end - at >= SCAN_BYTES; at += SCAN_BYTES) { \
+			scan_vector byte;                          \
+			int index;                                 \
+                                                                   \
+			memcpy(&byte, at, SCAN_BYTES);             \
+			index = scan_first(condition);             \
+			if (index < SCAN_BYTES)                    \
+				return at + index;                 \
+		}                                                  \
+		for (; at < end; at++) {                           \
+			int8_t byte = (int8_t)*at;                 \
+                                                                   \
+			if (condition)                             \
+				break;                             \
+		}                                                  \
+		return at;                                         \
+	}
+
+SCAN_FUNCTION(scan_to_quote_or_escape, (byte == '"') | (byte == '\\'))
+SCAN_FUNCTION(
+    scan_past_plain_ascii, (byte == '"') | (byte == '\\') | (byte < ' '))
+SCAN_FUNCTION(scan_past_digits, (byte < '0') | (byte > '9'))
+/* A bracket differs from its brace only in bit 5. */
+SCAN_FUNCTION(scan_to_structure,
+    (byte == '"') | ((byte | 0x20) == '{') | ((byte | 0x20) == '}'))
+SCAN_FUNCTION(scan_to_separator, (byte == ',') | ((byte | 0x20) == '}'))
+
+#endif

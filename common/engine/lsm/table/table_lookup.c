@@ -1,0 +1,254 @@
+/*
+ * table_lookup - point reads: from the hash of a key to its verified entry.
+ *
+ * A verified entry with the right key proves a hit, however the lookup came to
+ * it. A miss depends on the index line and on the other keys that the line led
+ * to, so those are verified then.
+ */
+#include <inttypes.h>
+#include <string.h>
+
+#include "common/base/arithmetic.h"
+#include "common/engine/lsm/table/point_index.h"
+#include "common/engine/lsm/table/table_reader.h"
+#include "common/engine/lsm/table/table_reader_private.h"
+#include "common/os/pages.h"
+
+/* A page fault also maps the resident pages of this aligned window. */
+#define FAULT_WINDOW_BYTES (64u << 10)
+
+struct lookup_call {
+	struct table_reader *reader;
+	struct slice key;
+	struct table_pin *pin;
+	struct entry *out;
+	enum lookup *found;
+};
+
+/* Before the first read of a piece: STATUS_COLD if it is not in memory. */
+static enum status
+touch_piece(const struct lookup_call *call, struct table_section *section,
+    uint64_t offset, uint64_t size, struct error *err)
+{
+	if (call->pin->misses != NULL &&
+	    table_reader_expect(call->reader, call->pin,
+		section->offset + offset, size, err) != STATUS_OK)
+		return err->code;
+	table_section_touch(section, offset, 1);
+	return STATUS_OK;
+}
+
+/*
+ * Before the first read of an entry in a warm table. Returns true if all pages
+ * that its fault will map are in memory, and marks them as read. So one system
+ * call serves all of them.
+ */
+static bool
+touch_window(const struct lookup_call *call, uint64_t offset)
+{
+	struct table_reader *reader = call->reader;
+	struct table_section *blocks = &reader->sections[TABLE_SECTION_BLOCKS];
+	uint64_t lead = (uintptr_t)(blocks->data + offset) % FAULT_WINDOW_BYTES;
+	uint64_t start = u64_excess(offset, lead);
+	uint64_t end =
+	    u64_min(offset + (FAULT_WINDOW_BYTES - lead), blocks->size);
+
+	if (call->pin->misses == NULL || reader->cold_left > 0 ||
+	    offset + reader->entry_bytes > end ||
+	    pages_missing_bytes(blocks->data + start, (size_t)(end - start)) >
+		0)
+		return false;
+	table_section_touch(blocks, start, end - start);
+	return true;
+}
+
+/* A large value has its own checksum, so its entry is verified without it. */
+static inline bool
+skips_value(const struct lookup_call *call)
+{
+	return UNLIKELY(block_value_is_large(call->out->value.size)) &&
+	    call->pin->skips_strings && !value_type_has_header(call->out->type);
+}
+
+static __attribute__((noinline)) enum status
+match_without_value(
+    const struct lookup_call *call, const uint8_t *bytes, struct error *err)
+{
+	if (table_reader_verify_head(call->reader, bytes, call->out, err) !=
+	    STATUS_OK)
+		return err->code;
+	call->out->value.data = NULL;
+	*call->found = LOOKUP_FOUND;
+	return STATUS_OK;
+}
+
+/* Compares and verifies the entry that was read from `bytes` in the mapping. */
+static inline enum status
+match_mapped(
+    const struct lookup_call *call, const uint8_t *bytes, struct error *err)
+{
+	struct entry *out = call->out;
+	struct slice mapped = out->value;
+	uint8_t *copy;
+
+	if (!slice_equal(out->key, call->key))
+		return table_reader_verify_head(call->reader, bytes, out, err);
+	if (skips_value(call))
+		return match_without_value(call, bytes, err);
+	copy = table_pin_room(call->pin, mapped.size);
+	memcpy(copy, mapped.data, mapped.size);
+	if (table_reader_verify_head(call->reader, bytes, out, err) !=
+		STATUS_OK ||
+	    (UNLIKELY(block_value_is_large(mapped.size)) &&
+		table_reader_verify_large(call->reader, mapped, err) !=
+		    STATUS_OK))
+		return err->code;
+	out->value.data = copy;
+	*call->found = LOOKUP_FOUND;
+	return STATUS_OK;
+}
+
+/* Compares an entry that is in verified memory of the pin. */
+static enum status
+match_verified(const struct lookup_call *call)
+{
+	if (slice_equal(call->out->key, call->key))
+		*call->found = LOOKUP_FOUND;
+	return STATUS_OK;
+}
+
+/* In a table without compression, where a locator is an offset in the file. */
+static enum status
+match_at_offset(
+    const struct lookup_call *call, uint64_t offset, struct error *err)
+{
+	struct table_reader *reader = call->reader;
+	struct table_section *blocks = &reader->sections[TABLE_SECTION_BLOCKS];
+	const uint8_t *bytes = blocks->data + offset;
+	uint64_t size = blocks->size - offset;
+	uint32_t next;
+
+	if (UNLIKELY(offset >= blocks->size))
+		return error_set(err, STATUS_CORRUPT, "locator out of bounds");
+	if (UNLIKELY(reader->cold_left > 0)) {
+		bool is_read;
+
+		if (table_reader_get_cold(reader, offset, call->pin, call->out,
+			&is_read, err) != STATUS_OK)
+			return err->code;
+		if (is_read)
+			return match_verified(call);
+	}
+	table_reader_fetch(reader, bytes);
+	if (table_reader_crosses(offset, reader->entry_bytes) &&
+	    table_reader_is_due(reader) &&
+	    table_reader_expect(reader, call->pin, offset, reader->entry_bytes,
+		err) != STATUS_OK)
+		return err->code;
+	if (UNLIKELY(!table_section_is_touched(blocks, offset)) &&
+	    !touch_window(call, offset) &&
+	    touch_piece(call, blocks, offset, reader->entry_bytes, err) !=
+		STATUS_OK)
+		return err->code;
+	if (size > TABLE_BLOCK_RAW_BYTES_MAX)
+		size = TABLE_BLOCK_RAW_BYTES_MAX;
+	if (!block_entry_read(bytes, (uint32_t)size, 0, call->out, &next))
+		return error_set(
+		    err, STATUS_CORRUPT, "malformed entry at %" PRIu64, offset);
+	if (next > reader->entry_bytes && table_reader_crosses(offset, next) &&
+	    !skips_value(call) && table_reader_is_due(reader) &&
+	    table_reader_expect(reader, call->pin, offset, next, err) !=
+		STATUS_OK)
+		return err->code;
+	return match_mapped(call, bytes, err);
+}
+
+/* In a table with compression, where a locator is a block and a position. */
+static enum status
+match_in_block(
+    const struct lookup_call *call, uint32_t locator, struct error *err)
+{
+	uint32_t bits = call->reader->footer.position_bits;
+	uint64_t number = locator >> bits;
+	uint32_t position =
+	    (locator & ((UINT32_C(1) << bits) - 1)) * TABLE_ENTRY_ALIGN;
+	struct open_block block;
+	uint32_t next;
+
+	if (table_reader_block(call->reader, number, call->pin, &block, err) !=
+	    STATUS_OK)
+		return err->code;
+	if (!block_entry_read(block.view.data, block.view.entries_size,
+		position, call->out, &next))
+		return table_reader_block_error(number, "malformed entry", err);
+	return block.is_mapped
+	    ? match_mapped(call, block.view.data + position, err)
+	    : match_verified(call);
+}
+
+static enum status
+verify_line(struct table_reader *reader, uint64_t number, struct error *err)
+{
+	struct table_section *index = &reader->sections[TABLE_SECTION_INDEX];
+	const uint8_t *line = index->data + number * TABLE_LINE_BYTES;
+	uint32_t salt = reader->footer.salt;
+
+	if (UNLIKELY(salt == 0))
+		return table_section_verify(
+			   index, number * TABLE_LINE_BYTES, TABLE_LINE_BYTES)
+		    ? STATUS_OK
+		    : table_section_error(index, err);
+	return table_checksum_line(salt, number, line) ==
+		u32_load(line + TABLE_LINE_CHECKSUM_OFFSET)
+	    ? STATUS_OK
+	    : table_reader_mismatch(reader, "point index", line, err);
+}
+
+enum status
+table_reader_get(struct table_reader *reader, struct slice key, uint64_t hash,
+    struct table_pin *pin, struct entry *out, enum lookup *found,
+    struct error *err)
+{
+	const struct lookup_call call = {reader, key, pin, out, found};
+	struct table_section *index = &reader->sections[TABLE_SECTION_INDEX];
+	uint64_t number = point_index_home(hash, reader->line_count);
+
+	*found = LOOKUP_ABSENT;
+	for (uint64_t i = 0; i < reader->line_count; i++) {
+		uint64_t offset = number * TABLE_LINE_BYTES;
+		const uint8_t *line = index->data + offset;
+		struct point_matches matches;
+		bool has_overflowed;
+		unsigned slot;
+
+		if (UNLIKELY(!table_section_is_touched(index, offset)) &&
+		    touch_piece(&call, index,
+			offset - offset % TABLE_PIECE_BYTES, TABLE_PIECE_BYTES,
+			err) != STATUS_OK)
+			return table_reader_wrap(reader, err);
+		matches =
+		    point_index_match(line, point_index_fingerprint(hash));
+		while (point_index_next(&matches, &slot)) {
+			uint32_t locator = point_index_locator(line, slot);
+			enum status status = table_reader_in_place(reader)
+			    ? match_at_offset(&call,
+				  (uint64_t)locator * TABLE_ENTRY_ALIGN, err)
+			    : match_in_block(&call, locator, err);
+
+			if (status != STATUS_OK)
+				return table_reader_wrap(reader, err);
+			if (*found == LOOKUP_FOUND) {
+				out->key = key;
+				return STATUS_OK;
+			}
+		}
+		has_overflowed =
+		    point_index_overflowed(line, point_index_mark(hash));
+		if (verify_line(reader, number, err) != STATUS_OK)
+			return table_reader_wrap(reader, err);
+		if (!has_overflowed)
+			return STATUS_OK;
+		number = number + 1 == reader->line_count ? 0 : number + 1;
+	}
+	return STATUS_OK;
+}

@@ -1,0 +1,67 @@
+#include "common/engine/lsm/view/view_hidden.h"
+
+#include "common/base/rng.h"
+#include "common/codec/checksum.h"
+#include "common/engine/lsm/view/view.h"
+#include "common/engine/lsm/view/view_private.h"
+#include "common/os/bus_guard.h"
+
+struct draw {
+	struct table_reader *reader;
+	double position;
+	struct table_pin pin;
+	struct entry entry;
+};
+
+static enum status
+draw_entry(void *context, struct error *err)
+{
+	struct draw *draw = context;
+
+	return table_reader_entry_at(
+	    draw->reader, draw->position, &draw->pin, &draw->entry, err);
+}
+
+static enum status
+count_if_hidden(struct view *view, struct draw *draw, unsigned *hidden_count,
+    struct error *err)
+{
+	struct memtable_query query = {.sequence_max = UINT64_MAX};
+	struct entry newest;
+	enum lookup found;
+
+	if (bus_guard_run(draw_entry, draw, err) != STATUS_OK)
+		return err->code;
+	if (draw->entry.kind != ENTRY_PUT)
+		return STATUS_OK;
+	query.key = draw->entry.key;
+	query.hash = hash64(query.key);
+	if (view_find(view, &query, &newest, &found, err) != STATUS_OK)
+		return err->code;
+	*hidden_count +=
+	    found != LOOKUP_FOUND || newest.sequence != draw->entry.sequence;
+	return STATUS_OK;
+}
+
+enum status
+view_count_hidden(struct view *view, size_t index, unsigned count,
+    struct rng *rng, unsigned *hidden_count, struct error *err)
+{
+	struct draw draw = {.reader = view->tables[index].reader};
+	bool skipped_strings = view->pin.skips_strings;
+	enum status status = STATUS_OK;
+
+	*hidden_count = 0;
+	if (view->tables[index].summary->entry_count == 0)
+		return STATUS_OK;
+	view->pin.skips_strings = true;
+	for (unsigned i = 0; i < count && status == STATUS_OK; i++) {
+		double offset = (double)rng_below(rng, UINT32_MAX) / UINT32_MAX;
+
+		draw.position = (i + offset) / count;
+		status = count_if_hidden(view, &draw, hidden_count, err);
+	}
+	view->pin.skips_strings = skipped_strings;
+	table_pin_release(&draw.pin);
+	return status;
+}

@@ -1,0 +1,220 @@
+#include "common/engine/types/hash_fields.h"
+
+#include "common/codec/append.h"
+#include "common/codec/checksum.h"
+#include "common/engine/types/large.h"
+
+/* Above the sequences in use, and small enough for a double to hold a tag. */
+#define EXPIRED_TAG_MIN ((uint64_t)1 << 52)
+
+bool
+hash_field_decode(enum value_type encoding, const struct element *element,
+    struct hash_field *out)
+{
+	*out = (struct hash_field){element->member, element->value, 0};
+	return encoding != VALUE_TIMED_HASH ||
+	    (varint_take(&out->value, &out->deadline_ms) &&
+		out->deadline_ms <= FIELD_DEADLINE_MS_MAX);
+}
+
+bool
+hash_field_next(struct packed *fields, struct hash_field *out)
+{
+	struct element element;
+
+	return packed_next(fields, &element) &&
+	    hash_field_decode(fields->type, &element, out);
+}
+
+void
+hash_field_append(struct buffer *out, enum value_type encoding,
+    const struct hash_field *field)
+{
+	bool is_timed = encoding == VALUE_TIMED_HASH;
+
+	varint_append(out, field->name.size);
+	varint_append(out,
+	    field->value.size +
+		(is_timed ? varint_size(field->deadline_ms) : 0));
+	buffer_append_slice(out, field->name);
+	if (is_timed)
+		varint_append(out, field->deadline_ms);
+	buffer_append_slice(out, field->value);
+}
+
+uint32_t
+hash_fields_append(struct buffer *out, enum value_type encoding,
+    struct packed fields, uint64_t now_ms)
+{
+	struct hash_field field;
+	uint32_t count = 0;
+
+	while (hash_field_next(&fields, &field)) {
+		if (hash_field_is_expired(&field, now_ms))
+			continue;
+		hash_field_append(out, encoding, &field);
+		count++;
+	}
+	return count;
+}
+
+struct slice
+hash_fields_convert(struct packed fields, enum value_type encoding,
+    uint64_t now_ms, struct arena *memory)
+{
+	struct buffer row = {0};
+	uint32_t count = hash_fields_append(&row, encoding, fields, now_ms);
+	struct slice value =
+	    packed_make(encoding, count, buffer_slice(&row), memory);
+
+	buffer_deinit(&row);
+	return value;
+}
+
+uint64_t
+hash_fields_next_deadline(struct packed fields, uint64_t now_ms)
+{
+	struct hash_field field;
+	uint64_t next_ms = 0;
+
+	while (hash_field_next(&fields, &field))
+		if (field.deadline_ms > now_ms &&
+		    (next_ms == 0 || field.deadline_ms < next_ms))
+			next_ms = field.deadline_ms;
+	return next_ms;
+}
+
+/* Removes the deadline from the element. Returns false if it has passed. */
+static bool
+strip_deadline(struct element *element, uint64_t now_ms)
+{
+	struct hash_field field;
+
+	if (!hash_field_decode(VALUE_TIMED_HASH, element, &field))
+		return false;
+	element->value = field.value;
+	return !hash_field_is_expired(&field, now_ms);
+}
+
+bool
+packed_next_live(struct packed *packed, uint64_t now_ms, struct element *out)
+{
+	while (packed_next(packed, out))
+		if (packed->type != VALUE_TIMED_HASH ||
+		    strip_deadline(out, now_ms))
+			return true;
+	return false;
+}
+
+bool
+packed_find_live(const struct packed *packed, struct slice member,
+    uint64_t now_ms, struct element *out)
+{
+	return packed_find(packed, member, out) &&
+	    (packed->type != VALUE_TIMED_HASH || strip_deadline(out, now_ms));
+}
+
+/* A value that cannot be read is present, so that its readers report it. */
+bool
+hash_is_expired(struct slice value, uint64_t now_ms)
+{
+	struct hash_field field;
+	struct packed fields;
+	struct large large;
+
+	if (large_open(value, &large))
+		return large_fields_are_expired(&large, now_ms);
+	if (!packed_open(value, &fields))
+		return false;
+	while (fields.count > 0)
+		if (!hash_field_next(&fields, &field) ||
+		    !hash_field_is_expired(&field, now_ms))
+			return false;
+	return true;
+}
+
+uint64_t
+hash_last_deadline(struct slice value)
+{
+	struct hash_field field;
+	struct packed fields;
+	struct large large;
+	uint64_t last_ms = 0;
+
+	if (large_open(value, &large))
+		return large.deadlines.count == large.count
+		    ? large.deadlines.last_ms
+		    : UINT64_MAX;
+	if (!packed_open(value, &fields))
+		return UINT64_MAX;
+	while (fields.count > 0) {
+		if (!hash_field_next(&fields, &field) || field.deadline_ms == 0)
+			return UINT64_MAX;
+		if (field.deadline_ms > last_ms)
+			last_ms = field.deadline_ms;
+	}
+	return last_ms;
+}
+
+uint64_t
+hash_first_deadline(struct slice value)
+{
+	struct packed fields;
+	struct large large;
+
+	if (large_open(value, &large))
+		return large.deadlines.first_ms;
+	return packed_open(value, &fields)
+	    ? hash_fields_next_deadline(fields, 0)
+	    : 0;
+}
+
+enum status
+hash_count_expired(const struct large *large, const struct tree_nodes *nodes,
+    uint64_t now_ms, uint64_t *out, struct error *err)
+{
+	const struct tree tree = large_deadline_tree(large, nodes);
+	uint8_t score[SCORE_BYTES];
+	const struct tree_target target = {
+	    .element.value = slice_of(score, sizeof(score)),
+	    .order = TREE_BY_SCORE,
+	    .is_behind = true};
+	struct tree_position place;
+
+	*out = now_ms < large->deadlines.first_ms ? 0 : tree.count;
+	if (*out == 0 || now_ms >= large->deadlines.last_ms)
+		return STATUS_OK;
+	score_store(score, (double)now_ms);
+	if (tree_find(&tree, &target, &place, err) != STATUS_OK)
+		return err->code;
+	if (place.rank < tree.count)
+		*out = place.rank;
+	return STATUS_OK;
+}
+
+enum status
+hash_tag(struct slice value, const struct tree_nodes *nodes, uint64_t now_ms,
+    uint64_t *sequence, struct error *err)
+{
+	uint8_t bytes[2 * sizeof(uint64_t)];
+	struct hash_field field;
+	struct packed fields;
+	struct large large;
+	uint64_t expired = 0;
+
+	if (large_open(value, &large)) {
+		if (hash_count_expired(&large, nodes, now_ms, &expired, err) !=
+		    STATUS_OK)
+			return err->code;
+	} else if (packed_open(value, &fields)) {
+		while (hash_field_next(&fields, &field))
+			expired += hash_field_is_expired(&field, now_ms);
+	}
+	if (expired == 0)
+		return STATUS_OK;
+	u64_store(bytes, *sequence);
+	u64_store(bytes + sizeof(uint64_t), expired);
+	*sequence = EXPIRED_TAG_MIN +
+	    hash64(slice_of(bytes, sizeof(bytes))) % EXPIRED_TAG_MIN;
+	return STATUS_OK;
+}

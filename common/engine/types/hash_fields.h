@@ -1,0 +1,109 @@
+/*
+ * hash_fields - the fields of a hash that may have deadlines (HEXPIRE).
+ *
+ * An inline hash or a bucket in which some field has a deadline uses the
+ * element encoding VALUE_TIMED_HASH: each value begins with its deadline. All
+ * others keep the encoding VALUE_HASH. The entry has the type VALUE_HASH in
+ * both cases. A large hash also has a counted tree of its deadlines, so HLEN
+ * subtracts the expired fields without reading them.
+ *
+ * An expired field is hidden from readers, and stays in the store until a
+ * RECLAIM (field_change.h) deletes it. A hash whose fields have all expired is
+ * an absent key. At the time 0 no field has expired.
+ *
+ * Bytes: FORMAT.md, "Field deadlines".
+ *
+ * Ownership  Fields are borrowed from the value.
+ * Threads    Pure.
+ */
+#ifndef COMMON_ENGINE_TYPES_HASH_FIELDS_H
+#define COMMON_ENGINE_TYPES_HASH_FIELDS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/base/arena.h"
+#include "common/base/buffer.h"
+#include "common/base/status.h"
+#include "common/engine/types/packed.h"
+
+struct large;
+struct tree_nodes;
+
+/* Later deadlines are stored as this one. A double holds it exactly. */
+#define FIELD_DEADLINE_MS_MAX (((uint64_t)1 << 48) - 1)
+
+struct hash_field {
+	struct slice name;
+	struct slice value;
+	uint64_t deadline_ms; /* since 1970; 0: none */
+};
+
+static inline bool
+hash_field_is_expired(const struct hash_field *field, uint64_t now_ms)
+{
+	return field->deadline_ms != 0 && field->deadline_ms <= now_ms;
+}
+
+/* Decodes an element. Returns false if its deadline is malformed. */
+bool hash_field_decode(enum value_type encoding, const struct element *element,
+    struct hash_field *out);
+
+/* Decodes the next field, expired or not. Returns false at the end. */
+bool hash_field_next(struct packed *fields, struct hash_field *out);
+
+/* Appends a field as an element. VALUE_HASH omits the deadline. */
+void hash_field_append(struct buffer *out, enum value_type encoding,
+    const struct hash_field *field);
+
+/* Appends the fields that have not expired, and returns their number. */
+uint32_t hash_fields_append(struct buffer *out, enum value_type encoding,
+    struct packed fields, uint64_t now_ms);
+
+/* Returns them as an inline value; an empty slice if there are none. */
+struct slice hash_fields_convert(struct packed fields, enum value_type encoding,
+    uint64_t now_ms, struct arena *memory);
+
+/* Returns the earliest deadline after `now_ms`, or 0. */
+uint64_t hash_fields_next_deadline(struct packed fields, uint64_t now_ms);
+
+/*
+ * As packed_next() and packed_find(), for elements of any type. They skip
+ * expired fields, and return values without their deadlines.
+ */
+bool
+packed_next_live(struct packed *packed, uint64_t now_ms, struct element *out);
+bool packed_find_live(const struct packed *packed, struct slice member,
+    uint64_t now_ms, struct element *out);
+
+/* Returns true if a key's value is a hash in which a field has a deadline. */
+static inline bool
+hash_has_deadlines(enum value_type type, struct slice value)
+{
+	return type == VALUE_HASH && value.size > 0 &&
+	    (value.data[0] & VALUE_HEAD_TYPE) == VALUE_TIMED_HASH;
+}
+
+/* These three take such a value, which may be inline or metadata. */
+bool hash_is_expired(struct slice value, uint64_t now_ms);
+uint64_t hash_first_deadline(struct slice value);
+/* Returns UINT64_MAX if a field has no deadline. */
+uint64_t hash_last_deadline(struct slice value);
+
+/* Counts the expired fields of a large hash, in its tree of deadlines. */
+enum status
+hash_count_expired(const struct large *large, const struct tree_nodes *nodes,
+    uint64_t now_ms, uint64_t *out, struct error *err) MUST_CHECK;
+
+/* In the sequence of an IF_SEQUENCE: the other bits are a hash_tag(). */
+#define SEQUENCE_IS_TAG ((uint64_t)1 << 62)
+
+/*
+ * Turns the sequence of a hash with deadlines into its tag, which changes
+ * whenever a field expires (common/engine/command/FORMAT.md, "Tags"). Only a
+ * large hash uses `nodes`.
+ */
+enum status hash_tag(struct slice value, const struct tree_nodes *nodes,
+    uint64_t now_ms, uint64_t *sequence, struct error *err) MUST_CHECK;
+
+#endif

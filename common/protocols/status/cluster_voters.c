@@ -1,0 +1,39 @@
+#include "common/protocols/status/cluster_voters.h"
+
+#include "common/codec/json_field.h"
+
+struct voters
+cluster_count_voters(const json_t *status)
+{
+	const json_t *members = json_object_get(status, "members");
+	struct voters voters = {0};
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(members, i, member)
+	{
+		if (!field_is(member, "role", "voter"))
+			continue;
+		voters.count++;
+		voters.up += field_is_true(member, "up");
+		voters.with_room += field_is_true(member, "up") &&
+		    !field_is(member, "space", "soft") &&
+		    !field_is(member, "space", "hard");
+	}
+	voters.majority = voters.count / 2 + 1;
+	voters.needed = (size_t)field_number(status, "quorum_size");
+	if (voters.needed < voters.majority)
+		voters.needed = voters.majority;
+	return voters;
+}
+
+bool
+cluster_takes_writes(const json_t *status)
+{
+	struct voters voters = cluster_count_voters(status);
+
+	return !field_is_true(status, "removed") &&
+	    !field_is(status, "leader", "") &&
+	    field_is(status, "write_refusal", "") &&
+	    voters.with_room >= voters.needed;
+}

@@ -1,0 +1,618 @@
+#include "frontend/http/reads/http_watch.h"
+
+#include <stdio.h>
+
+#include "common/base/arithmetic.h"
+#include "common/base/buffer.h"
+#include "common/base/failure_timeout.h"
+#include "common/base/mem.h"
+#include "common/base/word.h"
+#include "common/codec/decimal.h"
+#include "common/handover/state_coder.h"
+#include "common/loop/loop.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/os/clock.h"
+#include "common/engine/types/json/value_json.h"
+#include "frontend/core/session/session.h"
+#include "frontend/core/watch/watch.h"
+#include "frontend/http/message/http_consistency.h"
+#include "frontend/http/message/http_date.h"
+#include "frontend/http/message/http_reply.h"
+#include "frontend/http/message/http_request.h"
+#include "frontend/http/message/http_target.h"
+
+/* An ordinary response: what is kept of it ... */
+#define BODY_BYTES_MAX (1u << 20)
+/* ... and how many events it has, but for the rest of a group. */
+#define EVENTS_MAX 1000u
+
+/* One without an end begins in this time, or not at all. */
+#define BEGIN_MS failure_timeout(SILENCE_OF_WORKER, 5000)
+
+/* "000003f8\r\n": the size of a chunk, which is known last. */
+#define CHUNK_HEAD_BYTES 10u
+
+struct http_watch {
+	struct session *session; /* NULL: the response has not begun */
+	struct watcher *watcher;
+	struct buffer prefix;
+	struct buffer end;
+	uint8_t database;
+	bool is_local;
+	enum consistency consistency;
+	bool has_place;
+	struct watch_cursor after;
+	bool is_event_stream;
+	bool is_adopted; /* from the previous worker */
+	bool has_begun; /* an event has been sent */
+	struct http_reply reply;
+	struct http_date date;
+	uint64_t started_ms;
+	struct loop_timer *timer;
+	/* An ordinary response: */
+	unsigned wait_s; /* 0: it is none */
+	struct buffer body;
+	unsigned count; /* of the events in it */
+	bool is_whole; /* the last one has a place */
+	bool is_denied; /* and none is to follow */
+	bool is_foreign; /* because the shard's slots have changed */
+};
+
+/* Request parameters */
+
+static bool
+after_take(
+    struct http_watch *watch, struct slice text, struct http_problem *problem)
+{
+	/* Accept an empty value, so the first request needs no special form. */
+	if (text.size == 0)
+		return true;
+	watch->has_place = watch_cursor_parse(text, &watch->after);
+	return watch->has_place ||
+	    http_problem_set_field(problem, 400, "after",
+		"after must be the place of an earlier event, as in "
+		"after=5f0c9e3b2a77d4c1-18447");
+}
+
+static bool
+parameter_take(void *context, const struct http_parameter *parameter,
+    struct http_problem *problem)
+{
+	struct http_watch *watch = context;
+
+	if (slice_is_word(parameter->name, "prefix")) {
+		buffer_clear(&watch->prefix, 0);
+		buffer_append_slice(&watch->prefix, parameter->value);
+		return true;
+	}
+	if (slice_is_word(parameter->name, "after"))
+		return after_take(watch, parameter->value, problem);
+	if (slice_is_word(parameter->name, "wait"))
+		return http_count_take(parameter->value, "wait",
+		    "a number of seconds", HTTP_WATCH_SECONDS_MAX,
+		    &watch->wait_s, problem);
+	if (slice_is_word(parameter->name, "consistency"))
+		return http_consistency_parse(
+		    parameter->value, &watch->consistency, problem);
+	return http_problem_set_field(problem, 400, "query",
+	    "the parameters are prefix, after, wait, consistency, local and "
+	    "db");
+}
+
+/*
+ * A browser reconnects to the same URL, with its cursor in Last-Event-ID. An
+ * invalid cursor is treated as an unknown position.
+ */
+static void
+take_last_event(struct http_watch *watch, struct slice text)
+{
+	if (text.size == 0)
+		return;
+	watch->has_place = true;
+	if (!watch_cursor_parse(text, &watch->after))
+		watch->after = (struct watch_cursor){0};
+}
+
+struct http_watch *
+http_watch_create(const struct http_request *request,
+    const struct http_target *target, struct buffer *scratch,
+    enum consistency *consistency, struct http_problem *problem)
+{
+	struct http_watch *watch = mem_new(sizeof(*watch));
+
+	watch->database = target->database;
+	watch->is_local = target->is_local;
+	watch->is_event_stream = http_request_wants_events(request);
+	if (!http_query_take(
+		target->query, scratch, parameter_take, watch, problem)) {
+		http_watch_close(watch);
+		return NULL;
+	}
+	take_last_event(watch, request->fields[HTTP_FIELD_LAST_EVENT_ID]);
+	buffer_append_prefix_end(&watch->end, buffer_slice(&watch->prefix));
+	*consistency = watch->consistency;
+	return watch;
+}
+
+void
+http_watch_close(struct http_watch *watch)
+{
+	if (watch == NULL)
+		return;
+	watcher_close(watch->watcher);
+	loop_timer_close(watch->timer);
+	buffer_deinit(&watch->prefix);
+	buffer_deinit(&watch->end);
+	buffer_deinit(&watch->body);
+	mem_free(watch);
+}
+
+struct key_range
+http_watch_range(const struct http_watch *watch)
+{
+	return (struct key_range){
+	    buffer_slice(&watch->prefix), buffer_slice(&watch->end)};
+}
+
+/* Returns true if the response is under way. NULL is allowed. */
+static bool
+is_responding(const struct http_watch *watch)
+{
+	return watch != NULL && watch->session != NULL;
+}
+
+/* Events */
+
+/* Not by a format: there may be a million of them in a second. */
+static inline void
+add(struct buffer *out, const char *text)
+{
+	buffer_append(out, text, strlen(text));
+}
+
+static void
+print_value(struct buffer *out, const struct change *change)
+{
+	uint8_t *to;
+
+	if (!change->has_value) {
+		if (!value_type_is_string(change->type)) {
+			add(out, ",\"type\":\"");
+			add(out, value_type_name(change->type));
+			buffer_append_byte(out, '"');
+		}
+		add(out, ",\"omitted\":true");
+		return;
+	}
+	add(out, ",\"etag\":\"");
+	to = buffer_reserve(out, DECIMAL_BYTES_MAX);
+	buffer_commit(
+	    out, decimal_format((int64_t)change->sequence, (char *)to));
+	add(out, "\",");
+	value_json_append(out, change->type, change->value);
+}
+
+static void
+print_put(const struct http_watch *watch, const struct change *change,
+    struct buffer *out)
+{
+	uint64_t now_ms = view_reader_shown_ms(watch->session->front->reader);
+
+	add(out, "{\"event\":\"put\",");
+	value_json_append_text(out, "key", change->key);
+	print_value(out, change);
+	if (change->deadline_ms != 0)
+		http_reply_ttl(out,
+		    change->deadline_ms > now_ms ? change->deadline_ms - now_ms
+						 : 1);
+}
+
+static void
+print_bound(struct buffer *out, const char *name, struct slice key)
+{
+	if (key.size == 0)
+		return;
+	buffer_append_byte(out, ',');
+	value_json_append_text(out, name, key);
+}
+
+static void
+print_change(const struct http_watch *watch, const struct change *change,
+    struct buffer *out)
+{
+	switch (change->kind) {
+	case CHANGE_PUT:
+		print_put(watch, change, out);
+		break;
+	case CHANGE_DELETE:
+		add(out, "{\"event\":\"delete\"");
+		print_bound(out, "key", change->key);
+		break;
+	case CHANGE_EXPIRED:
+		add(out, "{\"event\":\"expired\"");
+		print_bound(out, "key", change->key);
+		break;
+	case CHANGE_DELETE_RANGE:
+		add(out, "{\"event\":\"delete-range\"");
+		print_bound(out, "from", change->key);
+		print_bound(out, "to", change->value);
+		break;
+	}
+	add(out, ",\"cause\":\"");
+	add(out, watch_cause(change));
+	buffer_append_byte(out, '"');
+}
+
+static void
+print_json(const struct http_watch *watch, const struct watch_event *event,
+    const char *place, struct buffer *out)
+{
+	if (event->kind == WATCH_CHANGE)
+		print_change(watch, &event->change, out);
+	else if (event->kind == WATCH_GAP)
+		add(out, "{\"event\":\"gap\"");
+	else
+		add(out, "{\"event\":\"place\"");
+	if (event->has_place) {
+		add(out, ",\"place\":\"");
+		add(out, place);
+		buffer_append_byte(out, '"');
+	}
+	add(out, "}\n");
+}
+
+static void
+print(struct http_watch *watch, const struct watch_event *event,
+    struct buffer *out)
+{
+	char place[WATCH_CURSOR_BYTES] = "";
+	bool is_first = !watch->has_begun;
+
+	watch->has_begun = true;
+	if (event->has_place)
+		watch_cursor_format(&event->place, place);
+	if (!watch->is_event_stream) {
+		print_json(watch, event, place, out);
+		return;
+	}
+	if (event->has_place) {
+		add(out, "id: ");
+		add(out, place);
+		buffer_append_byte(out, '\n');
+	}
+	/* An event without data is not dispatched, but its id is noted. */
+	if (event->kind == WATCH_CURSOR && !is_first) {
+		add(out, ":\n\n");
+		return;
+	}
+	add(out, "data: ");
+	print_json(watch, event, place, out);
+	buffer_append_byte(out, '\n');
+}
+
+/* Common to both kinds of response */
+
+/* Gives the reply the time, and the place where it goes. */
+static void
+prepare(struct http_watch *watch)
+{
+	watch->reply.out = stream_output(watch->session->stream);
+	http_date_update(&watch->date, clock_wall_ms(&clock_system));
+}
+
+/* There is no event to begin with: no answer at all, or why. */
+static void
+refuse(struct http_watch *watch, unsigned status, const char *why)
+{
+	struct http_problem problem;
+
+	/* A browser comes again, unless it gets an answer. */
+	if (watch->is_event_stream && status == 503) {
+		watch->reply.closes = true;
+		return;
+	}
+	http_problem_set(&problem, status, "%s", why);
+	http_reply_problem(&watch->reply, &problem);
+}
+
+static void
+refuse_denied(struct http_watch *watch)
+{
+	if (watch->is_foreign)
+		refuse(watch, 503,
+		    "the slots of this shard have changed; repeat the request");
+	else
+		refuse(watch, 403,
+		    "the permission to list these keys was revoked");
+}
+
+static void
+refuse_unknown(struct http_watch *watch)
+{
+	refuse(watch, 503,
+	    "the change history is not available yet; if this persists, the "
+	    "node keeps none, because watch.history is 0B or there is no "
+	    "memory for it");
+}
+
+/* The connection takes the next request, unless it ends. */
+static void
+conclude(struct http_watch *watch)
+{
+	struct session *session = watch->session;
+
+	loop_timer_stop(watch->timer);
+	watcher_close(watch->watcher);
+	watch->watcher = NULL;
+	buffer_deinit(&watch->body);
+	watch->session = NULL;
+	if (watch->reply.closes)
+		stream_finish(session->stream);
+	else
+		session_listen_no_more(session);
+}
+
+/* Responses without an end: in chunks, unless the client is too old */
+
+static void
+end_chunk(struct buffer *out, size_t start)
+{
+	size_t size = buffer_size(out) - start - CHUNK_HEAD_BYTES;
+	char head[CHUNK_HEAD_BYTES + 1];
+
+	snprintf(head, sizeof(head), "%08x\r\n", (unsigned)size);
+	memcpy(out->data + out->start + start, head, CHUNK_HEAD_BYTES);
+	buffer_append(out, "\r\n", 2);
+}
+
+/* The client may not follow these keys any more. */
+static void
+deny(struct http_watch *watch, const struct watch_event *event)
+{
+	watch->is_foreign = event->is_foreign;
+	prepare(watch);
+	if (watch->has_begun)
+		http_watch_finish(watch);
+	else
+		refuse_denied(watch);
+	conclude(watch);
+}
+
+/* Returns true if there is room; if not, the watch resumes on drain. */
+static bool
+has_room(struct http_watch *watch)
+{
+	struct stream *stream = watch->session->stream;
+
+	if (stream_output_waiting(stream) < HTTP_WATCH_BYTES_MAX)
+		return true;
+	stream_tell_drained(stream);
+	return false;
+}
+
+/* Touches the output only if there is an event; most changes do not match. */
+static void
+send_events(struct http_watch *watch)
+{
+	struct buffer *out;
+	struct watch_event event;
+	size_t start;
+	bool is_any = has_room(watch) && watcher_next(watch->watcher, &event);
+
+	if (!is_any)
+		return;
+	if (event.kind == WATCH_DENIED) {
+		deny(watch, &event);
+		return;
+	}
+	prepare(watch);
+	out = watch->reply.out;
+	if (!watch->has_begun)
+		http_reply_events(&watch->reply, watch->is_event_stream, NULL);
+	start = buffer_size(out);
+	if (!watch->reply.is_old) {
+		(void)buffer_reserve(out, CHUNK_HEAD_BYTES);
+		buffer_commit(out, CHUNK_HEAD_BYTES);
+	}
+	while (is_any && event.kind != WATCH_DENIED) {
+		print(watch, &event, out);
+		is_any =
+		    has_room(watch) && watcher_next(watch->watcher, &event);
+	}
+	if (!watch->reply.is_old)
+		end_chunk(out, start);
+	if (is_any)
+		deny(watch, &event);
+}
+
+/* Ordinary responses */
+
+static void
+gather_events(struct http_watch *watch)
+{
+	struct watch_event event;
+
+	while (!watch->is_whole ||
+	    (watch->count < EVENTS_MAX &&
+		buffer_size(&watch->body) < BODY_BYTES_MAX)) {
+		if (!watcher_next(watch->watcher, &event))
+			return;
+		if (event.kind == WATCH_DENIED) {
+			watch->is_denied = true;
+			watch->is_foreign = event.is_foreign;
+			return;
+		}
+		/* The time is over where nothing else follows. */
+		if (event.kind == WATCH_CURSOR && watch->count == 0)
+			continue;
+		/* A group is sent in full, but some values are omitted. */
+		if (buffer_size(&watch->body) >= BODY_BYTES_MAX)
+			event.change.has_value = false;
+		print(watch, &event, &watch->body);
+		watch->count++;
+		watch->is_whole = event.has_place;
+	}
+}
+
+/* Writes the response as it is now: without a change, how far it got. */
+static void
+respond(struct http_watch *watch)
+{
+	struct watch_event event = {.kind = WATCH_CURSOR, .has_place = true};
+	struct slice body;
+
+	if (watch->count == 0 && watch->is_denied) {
+		refuse_denied(watch);
+		return;
+	}
+	if (watch->count == 0) {
+		/* A decoded watch has its cursor before the feed is open. */
+		if (!watcher_place(watch->watcher, &event.place) &&
+		    !(watch->is_adopted && event.place.history != 0)) {
+			refuse_unknown(watch);
+			return;
+		}
+		print(watch, &event, &watch->body);
+	}
+	body = buffer_slice(&watch->body);
+	http_reply_events(&watch->reply, watch->is_event_stream, &body);
+}
+
+/* Both again */
+
+/* Ends the response with what there is now. */
+static void
+end_response(struct http_watch *watch)
+{
+	prepare(watch);
+	if (watch->wait_s > 0)
+		respond(watch);
+	else if (!watch->has_begun)
+		refuse_unknown(watch);
+	else if (!watch->reply.is_old)
+		add(watch->reply.out, "0\r\n\r\n");
+}
+
+static void
+on_time(void *context)
+{
+	struct http_watch *watch = context;
+
+	if (stream_is_ending(watch->session->stream) ||
+	    (watch->wait_s == 0 && watch->has_begun))
+		return;
+	end_response(watch);
+	conclude(watch);
+}
+
+static void
+on_event(void *context)
+{
+	struct http_watch *watch = context;
+	struct stream *stream = watch->session->stream;
+
+	if (stream == NULL || stream_is_ending(stream))
+		return;
+	if (watch->wait_s == 0) {
+		send_events(watch);
+		return;
+	}
+	gather_events(watch);
+	if (!watch->is_denied && (watch->count == 0 || !watch->is_whole))
+		return;
+	end_response(watch);
+	conclude(watch);
+}
+
+void
+http_watch_on_room(struct http_watch *watch)
+{
+	if (is_responding(watch) && watch->wait_s == 0)
+		on_event(watch);
+}
+
+static void
+start_response(struct http_watch *watch, struct session *session)
+{
+	struct loop *loop = session->front->loop;
+	uint64_t limit_ms = watch->wait_s > 0 ? watch->wait_s * 1000 : BEGIN_MS;
+
+	watch->session = session;
+	watch->reply.date = &watch->date;
+	watch->timer = loop_timer_create(loop, on_time, watch);
+	loop_timer_start(watch->timer,
+	    u64_excess(watch->started_ms + limit_ms, loop_now_ms(loop)));
+	session_listen(session, true);
+}
+
+void
+http_watch_start(struct http_watch *watch, struct session *session,
+    const struct http_reply *reply)
+{
+	const struct watcher_options options = {
+	    .database = watch->database,
+	    .is_local = watch->is_local,
+	    .prefix = buffer_slice(&watch->prefix),
+	    .after = watch->has_place ? &watch->after : NULL,
+	    .on_event = on_event,
+	    .context = watch,
+	};
+
+	watch->reply = *reply;
+	watch->reply.closes |= watch->wait_s == 0;
+	watch->started_ms = loop_now_ms(session->front->loop);
+	watch->watcher = watcher_create(session, &options);
+	start_response(watch, session);
+}
+
+void
+http_watch_finish(struct http_watch *watch)
+{
+	if (!is_responding(watch))
+		return;
+	watch->reply.closes = true;
+	end_response(watch);
+}
+
+bool
+http_watch_is_in_group(const struct http_watch *watch)
+{
+	return is_responding(watch) &&
+	    (watch->count > 0 || watcher_is_in_group(watch->watcher));
+}
+
+/*
+ * Not passed, of struct http_watch:
+ *   the watcher has them  prefix end database is_local consistency has_place
+ *                         after
+ *   set up again          session date timer
+ *   empty between groups  body count is_whole is_denied is_foreign
+ */
+void
+http_watch_code(struct session *session, struct http_watch **place,
+    struct state_coder *coder)
+{
+	struct watcher_options callbacks = {.on_event = on_event};
+	struct http_watch *watch;
+
+	if (!state_flag(coder, is_responding(*place)))
+		return;
+	if (coder->is_decoding)
+		*place = mem_new(sizeof(*watch));
+	callbacks.context = watch = *place;
+	watch->is_event_stream = state_flag(coder, watch->is_event_stream);
+	watch->has_begun = state_flag(coder, watch->has_begun);
+	STATE_NUMBER(coder, watch->wait_s, HTTP_WATCH_SECONDS_MAX);
+	watch->started_ms = state_past(coder, watch->started_ms);
+	watch->reply.is_head = state_flag(coder, watch->reply.is_head);
+	watch->reply.is_old = state_flag(coder, watch->reply.is_old);
+	watch->reply.closes = state_flag(coder, watch->reply.closes);
+	watch->reply.has_lag = state_flag(coder, watch->reply.has_lag);
+	STATE_NUMBER(coder, watch->reply.lag_ms, UINT64_MAX);
+	watch->watcher =
+	    watcher_code(watch->watcher, session, &callbacks, coder);
+	if (!coder->is_decoding)
+		return;
+	watch->is_adopted = true;
+	start_response(watch, session);
+}

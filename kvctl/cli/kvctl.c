@@ -1,0 +1,192 @@
+#include "common/base/buffer.h"
+#include "common/base/check.h"
+#include "common/base/status.h"
+#include "common/base/text.h"
+#include "kvctl/cli/arguments.h"
+#include "kvctl/cli/kvctl.h"
+#include "kvctl/cli/output.h"
+#include "kvctl/cli/privacy.h"
+#include "kvctl/cli/progress.h"
+#include "kvctl/cli/verbs.h"
+
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+enum exit_code
+kvctl_say(enum exit_code code, const char *format, ...)
+{
+	va_list arguments;
+	char *text;
+	int size;
+
+	progress_clear();
+	va_start(arguments, format);
+	size = vasprintf(&text, format, arguments);
+	va_end(arguments);
+	CHECK(size >= 0);
+	privacy_mask_logins(text);
+	fprintf(stderr, "kvctl: %s\n", text);
+	free(text);
+	return code;
+}
+
+void
+kvctl_say_bytes(const char *text, struct slice bytes)
+{
+	progress_clear();
+	fprintf(stderr, "kvctl: %s", text);
+	output_escaped_to(stderr, bytes);
+	fputc('\n', stderr);
+}
+
+enum exit_code
+kvctl_exit_code(enum status status)
+{
+	switch (status) {
+	case STATUS_NOT_FOUND:
+		return EXIT_NOT_FOUND;
+	case STATUS_UNAVAILABLE:
+	case STATUS_TIMEOUT:
+	case STATUS_CORRUPT:
+		return EXIT_UNREACHABLE;
+	case STATUS_UNKNOWN:
+		return EXIT_OUTCOME_UNKNOWN;
+	default:
+		return EXIT_REFUSED;
+	}
+}
+
+enum exit_code
+kvctl_fail(const struct error *err)
+{
+	return kvctl_say(kvctl_exit_code(err->code), "%s", err->text);
+}
+
+enum exit_code
+kvctl_refuse(const struct error *err)
+{
+	return kvctl_say(EXIT_REFUSED, "%s", err->text);
+}
+
+enum exit_code
+kvctl_not_found(void)
+{
+	return isatty(STDERR_FILENO) ? kvctl_say(EXIT_NOT_FOUND, "not found")
+				     : EXIT_NOT_FOUND;
+}
+
+enum exit_code
+kvctl_misuse(const struct kvctl *kvctl, const char *format, ...)
+{
+	const char *const *words = kvctl->verb->words;
+	char text[ERROR_TEXT_BYTES_MAX];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	return kvctl_say(EXIT_MISUSED, "%s; see kvctl %s%s%s --help", text,
+	    words[0], words[1] != NULL ? " " : "",
+	    words[1] != NULL ? words[1] : "");
+}
+
+enum exit_code
+kvctl_exclude(
+    const struct kvctl *kvctl, const enum option *options, const char *why)
+{
+	for (; *options != OPTION_COUNT; options++)
+		if (arguments_has(kvctl->arguments, *options))
+			return kvctl_say(
+			    EXIT_MISUSED, "%s %s", option_name(*options), why);
+	return EXIT_DONE;
+}
+
+static volatile sig_atomic_t was_signalled;
+
+static void
+on_signal(int number)
+{
+	was_signalled = number;
+}
+
+void
+kvctl_catch_signals(void)
+{
+	struct sigaction action = {.sa_handler = on_signal};
+	struct sigaction hangup;
+
+	sigaction(SIGINT, &action, NULL);
+	sigaction(SIGTERM, &action, NULL);
+	/* Under nohup, the command must outlive its terminal. */
+	if (sigaction(SIGHUP, NULL, &hangup) != 0 ||
+	    hangup.sa_handler != SIG_IGN)
+		sigaction(SIGHUP, &action, NULL);
+}
+
+bool
+kvctl_is_interrupted(void)
+{
+	return was_signalled != 0;
+}
+
+struct slice
+kvctl_key(const struct kvctl *kvctl)
+{
+	return buffer_slice(&kvctl->keys.word);
+}
+
+bool
+kvctl_has_key(const struct kvctl *kvctl, struct slice key)
+{
+	struct slice end = buffer_slice(&kvctl->keys.end);
+
+	return slice_compare(key, buffer_slice(&kvctl->keys.start)) >= 0 &&
+	    (end.size == 0 || slice_compare(key, end) < 0);
+}
+
+/*
+ * Appends what `text` stands for, as output_escaped() writes it: \t, \n, \r,
+ * \\ and \xHH. STATUS_INVALID for any other backslash.
+ */
+static enum status
+key_text_decode(struct slice text, struct buffer *out, struct error *err)
+{
+	struct slice plain;
+
+	while (text_cut(&text, '\\', &plain)) {
+		int byte = text_parse_escape(&text, "tnr\\");
+
+		if (byte < 0)
+			return error_set(err, STATUS_INVALID,
+			    "--escaped supports only \\\\, \\t, \\n, \\r and "
+			    "\\xHH, not \\%.19s",
+			    (const char *)text.data);
+		buffer_append_slice(out, plain);
+		buffer_append_byte(out, (uint8_t)byte);
+	}
+	buffer_append_slice(out, plain);
+	return STATUS_OK;
+}
+
+enum status
+kvctl_take_key(const struct kvctl *kvctl, const char *text, struct buffer *out,
+    struct error *err)
+{
+	if (arguments_has(kvctl->arguments, OPTION_ESCAPED))
+		return key_text_decode(slice_of_string(text), out, err);
+	buffer_append_slice(out, slice_of_string(text));
+	return STATUS_OK;
+}
+
+void
+kvctl_say_notes(struct slice lines)
+{
+	struct slice line;
+
+	while (text_cut(&lines, '\n', &line))
+		(void)kvctl_say(EXIT_DONE, "note: %.*s", (int)line.size,
+		    (const char *)line.data);
+}

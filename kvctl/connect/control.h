@@ -1,0 +1,46 @@
+/*
+ * control - questions to the supervisor of a node on this host.
+ *
+ * Speaks to the UNIX socket "control.sock" in the node's runtime directory;
+ * supervisor/PROTOCOL.md lists requests and answers.
+ */
+#ifndef KVCTL_CONNECT_CONTROL_H
+#define KVCTL_CONNECT_CONTROL_H
+
+#include <stdint.h>
+
+#include <jansson.h>
+
+#include "common/base/status.h"
+#include "common/os/path.h"
+
+/* In the runtime directory: the TCP port for the node's own system user. */
+#define CONTROL_OPERATOR_WORKER "tcp-0"
+#define CONTROL_OPERATOR_SOCKET CONTROL_OPERATOR_WORKER ".sock"
+
+struct kvctl;
+
+/* Puts the runtime directory of the node into `path`; UNAVAILABLE: none. */
+enum status control_find_runtime(const struct kvctl *kvctl,
+    char path[PATH_BYTES_MAX], struct error *err) MUST_CHECK;
+
+/* Writes the path of that node's socket for its own system user, if it can. */
+bool control_find_operator_socket(
+    const struct kvctl *kvctl, char path[PATH_BYTES_MAX]);
+
+/* Returns --data-dir, or the default that goes with that runtime directory. */
+const char *
+control_data_directory(const struct kvctl *kvctl, const char *runtime);
+
+/*
+ * Sends one line and takes the answer, a JSON object, which the caller
+ * releases. UNAVAILABLE when no node runs there; UNKNOWN when the request went
+ * out and no answer came; INVALID when it was refused.
+ */
+enum status control_ask(const struct kvctl *kvctl, const char *request,
+    json_t **answer, struct error *err) MUST_CHECK;
+
+/* UNAVAILABLE: says that no node answers there. */
+enum status control_no_node(const char *runtime, struct error *err);
+
+#endif

@@ -1,0 +1,146 @@
+#include "kvctl/data/watch_command.h"
+
+#include <errno.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/base/buffer.h"
+#include "kvctl/cli/output.h"
+#include "kvctl/cli/privacy.h"
+#include "common/protocols/binary/frame_event.h"
+#include "common/protocols/binary/frame_format.h"
+
+extern char **environ;
+
+/* The kernel takes no longer text as a part of the environment. */
+#define VARIABLE_BYTES_MAX (100u << 10)
+
+/* Without a text, or with one that no environment holds, it is not set. */
+static void
+set_variable(const char *name, const struct slice *text)
+{
+	struct buffer copy = {0};
+
+	if (text == NULL || text->size > VARIABLE_BYTES_MAX ||
+	    (text->size > 0 && memchr(text->data, 0, text->size) != NULL)) {
+		unsetenv(name);
+		return;
+	}
+	buffer_append_slice(&copy, *text);
+	buffer_append_byte(&copy, 0);
+	setenv(name, (const char *)buffer_slice(&copy).data, 1);
+	buffer_deinit(&copy);
+}
+
+static void
+set_variables(const char *word, const struct frame_event *event)
+{
+	bool is_range = event->kind == FRAME_EVENT_DELETE_RANGE;
+	bool has_key = !is_range && event->kind != FRAME_EVENT_GAP;
+	struct slice name = slice_of_string(word);
+	struct buffer escaped = {0};
+	struct slice text;
+
+	output_escape(&escaped, event->key);
+	text = buffer_slice(&escaped);
+	set_variable("WATCH_EVENT", &name);
+	set_variable("WATCH_CAUSE", &event->cause);
+	set_variable(
+	    "WATCH_PLACE", event->place.size > 0 ? &event->place : NULL);
+	set_variable("WATCH_KEY", has_key ? &event->key : NULL);
+	set_variable("WATCH_KEY_ESCAPED", has_key ? &text : NULL);
+	set_variable("WATCH_FROM", is_range ? &event->key : NULL);
+	set_variable("WATCH_TO", is_range ? &event->value : NULL);
+	buffer_deinit(&escaped);
+}
+
+/* A file in memory that has the value; -1 and errno. */
+static int
+open_value(struct slice value)
+{
+	int fd = memfd_create("value", MFD_CLOEXEC);
+
+	while (fd >= 0 && value.size > 0) {
+		ssize_t size = write(fd, value.data, value.size);
+
+		if (size < 0 && errno == EINTR)
+			continue;
+		if (size <= 0) {
+			int error = errno;
+
+			close(fd);
+			errno = error;
+			return -1;
+		}
+		value = slice_of(value.data + size, value.size - (size_t)size);
+	}
+	if (fd >= 0)
+		(void)lseek(fd, 0, SEEK_SET);
+	return fd;
+}
+
+/* Its exit status, as waitpid() has it; -1 and errno: it did not run. */
+static int
+run(const char *command, struct slice value)
+{
+	static char shell[] = "sh";
+	static char runs[] = "-c";
+	static char ends[] = "--";
+	char *const words[] = {
+	    shell, runs, ends, (char *)(uintptr_t)command, NULL};
+	posix_spawn_file_actions_t actions;
+	int fd = open_value(value);
+	int status = -1;
+	int error;
+	pid_t pid;
+
+	if (fd < 0)
+		return -1;
+	posix_spawn_file_actions_init(&actions);
+	posix_spawn_file_actions_adddup2(&actions, fd, STDIN_FILENO);
+	privacy_set_umask(false);
+	error = posix_spawn(&pid, "/bin/sh", &actions, NULL, words, environ);
+	privacy_set_umask(true);
+	posix_spawn_file_actions_destroy(&actions);
+	close(fd);
+	if (error != 0) {
+		errno = error;
+		return -1;
+	}
+	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
+		continue;
+	return status;
+}
+
+void
+watch_command_run(const char *command, const char *word,
+    const struct frame_event *event, struct slice value)
+{
+	int status;
+
+	set_variables(word, event);
+	status = run(command, value);
+	if (status == 0)
+		return;
+	if (status == -1)
+		fprintf(stderr, "kvctl: cannot run the command (%s): %s",
+		    strerror(errno), word);
+	else if (WIFSIGNALED(status))
+		fprintf(stderr,
+		    "kvctl: the command was killed by signal %d: %s",
+		    WTERMSIG(status), word);
+	else
+		fprintf(stderr,
+		    "kvctl: the command failed with exit code %d: %s",
+		    WEXITSTATUS(status), word);
+	if (event->key.size > 0) {
+		fputc(' ', stderr);
+		output_escaped_to(stderr, event->key);
+	}
+	fputc('\n', stderr);
+}

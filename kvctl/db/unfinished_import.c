@@ -1,0 +1,97 @@
+#include "kvctl/db/unfinished_import.h"
+
+#include "common/base/failure_timeout.h"
+#include "common/os/clock.h"
+#include "common/client/failover.h"
+#include "kvctl/cli/kvctl.h"
+#include "kvctl/connect/control.h"
+#include "kvctl/migrate/target/import_mark.h"
+#include "storaged/inspect/data_folder.h"
+#include "storaged/inspect/db_dump.h"
+
+#define TIMEOUT_MS failure_timeout(SILENCE_OF_WORKER, 5000)
+
+#define CONSEQUENCE "the imported keys may be incomplete, and do not expire"
+#define REPAIR "kvctl import --finish"
+
+static bool
+stop_at_mark(void *context, const struct db_dump_entry *entry)
+{
+	bool *is_found = context;
+	struct import_mark mark;
+
+	*is_found = import_mark_read(entry->value, &mark);
+	return !*is_found;
+}
+
+static bool
+has_mark(const char *directory)
+{
+	bool is_found = false;
+	const struct db_dump_options options = {.database = DB_DUMP_ALL,
+	    .prefix = slice_of_string(IMPORT_MARK_PREFIX),
+	    .now_ms = clock_wall_ms(&clock_system),
+	    .on_entry = stop_at_mark,
+	    .context = &is_found};
+	struct data_folder *folder;
+	struct error err;
+
+	if (data_folder_open(directory, &folder, &err) != STATUS_OK)
+		return false;
+	/* The journal of a restore with --until may be too long to replay. */
+	if (db_dump_may_have_prefix(folder, options.prefix) &&
+	    db_dump_run(folder, &options, &err) == STATUS_NO_SPACE)
+		is_found = true;
+	data_folder_close(folder);
+	return is_found;
+}
+
+void
+unfinished_import_warn_of_checkpoint(const char *directory)
+{
+	if (has_mark(directory))
+		(void)kvctl_say(EXIT_DONE,
+		    "warning: this backup is made during a kvctl import; after "
+		    "a restore, " CONSEQUENCE " until you run " REPAIR
+		    ". Make another backup when the import has ended");
+}
+
+void
+unfinished_import_warn_of_restored(const char *directory)
+{
+	if (has_mark(directory))
+		(void)kvctl_say(EXIT_DONE,
+		    "warning: %s was backed up during a kvctl "
+		    "import; " CONSEQUENCE
+		    " until you start the server and run " REPAIR,
+		    directory);
+}
+
+void
+unfinished_import_warn_of_shard(struct failover *nodes, unsigned shard)
+{
+	if (import_mark_exists(nodes, shard == 1))
+		(void)kvctl_say(EXIT_DONE,
+		    "warning: shard %u was backed up during a kvctl import; "
+		    "in the restored shards, " CONSEQUENCE
+		    " until you run " REPAIR " there",
+		    shard);
+}
+
+void
+unfinished_import_examine(const struct kvctl *kvctl, json_t *notes)
+{
+	char path[PATH_BYTES_MAX];
+	struct failover nodes;
+
+	if (!control_find_operator_socket(kvctl, path))
+		return;
+	failover_init_one(&nodes, path);
+	nodes.options.timeout_ms = TIMEOUT_MS;
+	if (import_mark_exists(&nodes, true))
+		json_array_append_new(notes,
+		    json_string("a kvctl import has not ended: " CONSEQUENCE
+				". If the store was restored from a backup, "
+				"run " REPAIR));
+	failover_deinit(&nodes);
+}

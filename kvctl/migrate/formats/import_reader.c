@@ -1,0 +1,504 @@
+#include "kvctl/migrate/formats/import_reader.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/base/mem.h"
+#include "common/base/text.h"
+#include "common/codec/utf16.h"
+#include "kvctl/migrate/formats/import_commands.h"
+#include "kvctl/migrate/formats/import_csv.h"
+#include "kvctl/migrate/formats/import_json.h"
+#include "kvctl/migrate/formats/import_rdb.h"
+#include "kvctl/migrate/formats/long_line.h"
+
+#define READ_BYTES_MIN (1u << 20)
+#define JSON_WHOLE_BYTES_MAX (2u << 20) /* see struct import_json */
+#define JSON_BUFFERED_BYTES_MAX (16u << 20) /* a longer entry is mapped */
+#define BEGINNING_BYTES 16u /* enough to detect the format */
+#define MARK_BYTES 2u /* of the byte-order mark of UTF-16 */
+
+struct import_reader {
+	int fd;
+	uint64_t read_bytes;
+	/*
+	 * Undecoded UTF-16 input: the byte-order mark, and possibly half a
+	 * character. Empty if the input is UTF-8.
+	 */
+	struct buffer raw;
+	struct buffer text; /* not yet consumed by the readers */
+	struct long_line mapped; /* precedes `text` */
+	bool is_begun; /* its beginning was looked at */
+	bool is_whole; /* no more input follows the text */
+	enum import_form form;
+	uint64_t line;
+	uint64_t next_line;
+	uint64_t total_line; /* of a CSV total that no data follows, or 0 */
+	struct import_json json;
+	struct import_csv csv;
+	struct import_commands commands;
+	struct import_rdb *rdb; /* NULL: the file is none */
+	struct import_rdb_options rdb_options;
+};
+
+/* How files begin that hold another file, or no text. */
+static const struct {
+	const char *magic;
+	size_t size;
+	const char *advice;
+} packed[] = {
+    {"\x1f\x8b", 2, "is compressed; use zcat FILE | kvctl import -"},
+    {"\x28\xb5\x2f\xfd", 4, "is compressed; use zstdcat FILE | kvctl import -"},
+    {"\xfd"
+     "7zXZ",
+	5, "is compressed; use xzcat FILE | kvctl import -"},
+    {"BZh", 3, "is compressed; use bzcat FILE | kvctl import -"},
+    {"PK\x03\x04", 4,
+	"is a spreadsheet or a ZIP archive: save the sheet as \"CSV UTF-8\", "
+	"or unpack it"},
+};
+
+static const struct {
+	const char *word;
+	enum import_form form;
+} forms[] = {
+    {"json", IMPORT_FORM_JSON},
+    {"jsonl", IMPORT_FORM_JSON},
+    {"csv", IMPORT_FORM_CSV},
+    {"tsv", IMPORT_FORM_CSV},
+    {"commands", IMPORT_FORM_COMMANDS},
+    {"resp", IMPORT_FORM_COMMANDS},
+};
+
+bool
+import_form_parse(const char *word, enum import_form *out)
+{
+	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+		if (strcmp(word, forms[i].word) != 0)
+			continue;
+		*out = forms[i].form;
+		return true;
+	}
+	return false;
+}
+
+enum status
+import_reader_open(const char *path,
+    const struct import_reader_options *options, struct import_reader **out,
+    struct error *err)
+{
+	int fd = strcmp(path, "-") == 0 ? STDIN_FILENO
+					: open(path, O_RDONLY | O_CLOEXEC);
+	struct import_reader *reader;
+	struct stat info;
+
+	*out = NULL;
+	if (fd < 0 && errno == ENOENT)
+		return error_set(
+		    err, STATUS_INVALID, "the file %s does not exist", path);
+	if (fd < 0 || fstat(fd, &info) != 0)
+		return error_set_errno(err, errno, "cannot open %s", path);
+	if (S_ISDIR(info.st_mode)) {
+		(void)close(fd);
+		return error_set(err, STATUS_INVALID,
+		    "%s is a directory, not a file; to import a backup, run "
+		    "kvctl db dump %s | kvctl import",
+		    path, path);
+	}
+	reader = mem_new(sizeof(*reader));
+	reader->fd = fd;
+	reader->form = options->form;
+	reader->next_line = 1;
+	reader->rdb_options = options->rdb;
+	reader->csv.options = options->csv;
+	reader->json.entry.now_ms = reader->csv.entry.now_ms =
+	    options->rdb.now_ms;
+	if (!options->rdb.is_at_once)
+		reader->json.whole_bytes_max = JSON_WHOLE_BYTES_MAX;
+	import_commands_init(&reader->commands, options->rdb.now_ms);
+	*out = reader;
+	return STATUS_OK;
+}
+
+void
+import_reader_close(struct import_reader *reader)
+{
+	if (reader == NULL)
+		return;
+	if (reader->fd != STDIN_FILENO)
+		(void)close(reader->fd);
+	import_json_deinit(&reader->json);
+	import_csv_deinit(&reader->csv);
+	import_commands_deinit(&reader->commands);
+	import_rdb_close(reader->rdb);
+	long_line_unmap(&reader->mapped);
+	buffer_deinit(&reader->raw);
+	buffer_deinit(&reader->text);
+	mem_free(reader);
+}
+
+struct import_offset
+import_reader_place(const struct import_reader *reader)
+{
+	struct import_offset place = {.line = reader->line,
+	    .goes_on = reader->json.goes_on,
+	    .has_more = reader->json.parts.has_more,
+	    .is_library = reader->json.is_library};
+
+	if (reader->rdb != NULL)
+		place = import_rdb_place(reader->rdb);
+	place.read_bytes = reader->read_bytes - reader->mapped.rest.size;
+	place.is_command = reader->form == IMPORT_FORM_COMMANDS;
+	place.is_index_change =
+	    buffer_size(&reader->commands.index_change.queued) > 0;
+	return place;
+}
+
+const struct import_contents *
+import_reader_contents(const struct import_reader *reader)
+{
+	return reader->rdb != NULL ? import_rdb_contents(reader->rdb) : NULL;
+}
+
+/* Whether the line begins with the name of a command, and a blank. */
+static bool
+begins_with_command(struct slice line)
+{
+	struct slice name;
+
+	return text_cut(&line, ' ', &name) && import_command_find(name) >= 0;
+}
+
+/* Guesses the format from text without leading blanks. UNKNOWN may be CSV. */
+static enum import_form
+guess_form(struct slice text)
+{
+	struct slice remark;
+
+	if (text.data[0] == '{' || text.data[0] == '[')
+		return IMPORT_FORM_JSON;
+	/* Commands may have remarks above them, and tables a title. */
+	while (text.size > 0 && text.data[0] == '#')
+		(void)text_cut(&text, '\n', &remark);
+	if (text.size == 0)
+		return IMPORT_FORM_CSV;
+	if (text.size > 1 && text.data[0] == '*' && isdigit(text.data[1]))
+		return IMPORT_FORM_COMMANDS;
+	return begins_with_command(text) ? IMPORT_FORM_COMMANDS
+					 : IMPORT_FORM_CSV;
+}
+
+static uint64_t
+count_lines(struct slice text)
+{
+	struct slice line;
+	uint64_t count = 0;
+
+	while (text_cut(&text, '\n', &line))
+		count++;
+	return count;
+}
+
+static struct slice
+current_text(const struct import_reader *reader)
+{
+	return reader->mapped.mapping != NULL ? reader->mapped.rest
+					      : buffer_slice(&reader->text);
+}
+
+/* Drops what was taken, so that the text begins with `rest`. */
+static void
+drop(struct import_reader *reader, struct slice rest)
+{
+	struct slice text = current_text(reader);
+	size_t taken = text.size - rest.size;
+
+	reader->next_line += count_lines(slice_of(text.data, taken));
+	if (reader->mapped.mapping != NULL)
+		reader->mapped.rest = rest;
+	else
+		buffer_consume(&reader->text, taken);
+}
+
+/* Empty lines belong to no entry. */
+static void
+drop_empty_lines(struct import_reader *reader)
+{
+	struct slice text = current_text(reader);
+	size_t size = 0;
+
+	while (size < text.size &&
+	    (text.data[size] == '\n' ||
+		(text.data[size] == '\r' && size + 1 < text.size &&
+		    text.data[size + 1] == '\n')))
+		size++;
+	drop(reader, slice_of(text.data + size, text.size - size));
+}
+
+/* Reads up to `size` bytes; *got is 0 at the end alone. */
+static enum status
+read_bytes(struct import_reader *reader, uint8_t *bytes, size_t size,
+    size_t *got, struct error *err)
+{
+	ssize_t count;
+
+	do
+		count = read(reader->fd, bytes, size);
+	while (count < 0 && errno == EINTR);
+	if (count < 0)
+		return error_set_errno(err, errno, "cannot read");
+	*got = (size_t)count;
+	reader->read_bytes += *got;
+	return STATUS_OK;
+}
+
+/* The same of an RDB file, whose beginning is in the text. */
+static enum status
+read_rdb(
+    void *context, uint8_t *bytes, size_t size, size_t *got, struct error *err)
+{
+	struct import_reader *reader = context;
+	size_t there = buffer_size(&reader->text);
+
+	if (there == 0)
+		return read_bytes(reader, bytes, size, got, err);
+	*got = there < size ? there : size;
+	memcpy(bytes, buffer_slice(&reader->text).data, *got);
+	buffer_consume(&reader->text, *got);
+	return STATUS_OK;
+}
+
+/* Looks at the beginning of the file, which is in the text. */
+static enum status
+begin(struct import_reader *reader, struct error *err)
+{
+	struct slice bytes = buffer_slice(&reader->text);
+
+	reader->is_begun = true;
+	for (size_t i = 0; i < sizeof(packed) / sizeof(packed[0]); i++)
+		if (slice_starts_with(
+			bytes, slice_of(packed[i].magic, packed[i].size)))
+			return error_set(err, STATUS_INVALID, "the file %s",
+			    packed[i].advice);
+	if (rdb_file_is(bytes)) {
+		reader->rdb =
+		    import_rdb_create(read_rdb, reader, &reader->rdb_options);
+		return STATUS_OK;
+	}
+	if (slice_starts_with(bytes, slice_of_string("\ufeff")))
+		buffer_consume(&reader->text, strlen("\ufeff"));
+	if (!utf16_is(bytes))
+		return STATUS_OK;
+	if (bytes.data[0] == 0 || bytes.data[1] == 0)
+		buffer_append(&reader->raw,
+		    bytes.data[0] == 0 ? "\xfe\xff" : "\xff\xfe", MARK_BYTES);
+	buffer_append_slice(&reader->raw, bytes);
+	buffer_clear(&reader->text, SIZE_MAX);
+	return STATUS_OK;
+}
+
+/* Appends the whole characters of what was read to the text. */
+static void
+decode(struct import_reader *reader)
+{
+	struct slice raw = buffer_slice(&reader->raw);
+	bool is_big = raw.data[0] == 0xfe;
+	size_t size = raw.size & ~(size_t)1;
+	size_t rest_size;
+
+	/* The first half of a pair waits for the second. */
+	if (size > MARK_BYTES && !reader->is_whole &&
+	    (raw.data[size - 1 - is_big] & 0xfc) == 0xd8)
+		size -= 2;
+	utf16_to_utf8(slice_of(raw.data, size), &reader->text);
+	rest_size = raw.size - size;
+	/* The mark says again how the rest is to be read. */
+	memmove(reader->raw.data + reader->raw.start + MARK_BYTES,
+	    raw.data + size, rest_size);
+	reader->raw.end = reader->raw.start + MARK_BYTES + rest_size;
+}
+
+/*
+ * Reads on, and more the more there is in the text already. The last line gets
+ * the end that it may lack.
+ */
+static enum status
+read_text(struct import_reader *reader, struct error *err)
+{
+	bool is_utf16 = buffer_size(&reader->raw) > 0;
+	struct buffer *in = is_utf16 ? &reader->raw : &reader->text;
+	size_t size = buffer_size(&reader->text) + READ_BYTES_MIN;
+	/* A long entry is parsed again only when its line or `size` is full. */
+	bool is_long = size > 2 * READ_BYTES_MIN;
+	size_t got = 0;
+
+	do {
+
+		if (read_bytes(reader, buffer_reserve(in, size), size, &got,
+			err) != STATUS_OK)
+			return err->code;
+		buffer_commit(in, got);
+		reader->is_whole = got == 0;
+		size -= got;
+		is_long = is_long && size > 0 &&
+		    memchr(in->data + in->end - got, '\n', got) == NULL;
+		/* From a pipe it may come slowly. */
+	} while (!reader->is_whole &&
+	    (is_long || buffer_size(in) < BEGINNING_BYTES));
+	if (!reader->is_begun && begin(reader, err) != STATUS_OK)
+		return err->code;
+	if (buffer_size(&reader->raw) > 0)
+		decode(reader);
+	if (reader->is_whole && reader->rdb == NULL)
+		buffer_append_byte(&reader->text, '\n');
+	return STATUS_OK;
+}
+
+/* Returns UNAVAILABLE if the entry has to stay in memory. */
+static enum status
+map_entry(struct import_reader *reader, struct error *err)
+{
+	size_t before = buffer_size(&reader->text);
+
+	if (reader->form != IMPORT_FORM_JSON || buffer_size(&reader->raw) > 0)
+		return error_set(
+		    err, STATUS_UNAVAILABLE, "is a closing quote missing?");
+	if (long_line_map(reader->fd, &reader->text, &reader->mapped, err) !=
+	    STATUS_OK)
+		return err->code;
+	reader->is_whole = reader->mapped.is_last;
+	reader->read_bytes +=
+	    reader->mapped.rest.size + buffer_size(&reader->text) - before;
+	return STATUS_OK;
+}
+
+/* An entry that continues after the mapped line moves back to the buffer. */
+static enum import_found
+unmap_entry(struct import_reader *reader, struct error *err)
+{
+	struct buffer text = {0};
+
+	if (reader->mapped.rest.size > IMPORT_ENTRY_BYTES_MAX) {
+		error_set(err, STATUS_INVALID,
+		    "an entry of over %u MB begins here, and does not end on "
+		    "its line",
+		    IMPORT_ENTRY_BYTES_MAX >> 20);
+		return IMPORT_BROKEN;
+	}
+	buffer_append_slice(&text, reader->mapped.rest);
+	buffer_append_slice(&text, buffer_slice(&reader->text));
+	buffer_deinit(&reader->text);
+	reader->text = text;
+	long_line_unmap(&reader->mapped);
+	return IMPORT_MORE;
+}
+
+static enum import_found
+read_more(struct import_reader *reader, struct error *err)
+{
+	if (reader->mapped.mapping != NULL)
+		return unmap_entry(reader, err);
+	if (reader->is_whole && (reader->json.in_list || reader->json.in_map)) {
+		error_set(err, STATUS_INVALID,
+		    "the file ends before the closing %c; it is truncated",
+		    reader->json.in_map ? '}' : ']');
+		return IMPORT_BROKEN;
+	}
+	if (reader->is_whole) {
+		/* Report anything missing at the first line. */
+		reader->line = 1;
+		return import_csv_end(&reader->csv, err);
+	}
+	if (buffer_size(&reader->text) > JSON_BUFFERED_BYTES_MAX) {
+		if (map_entry(reader, err) == STATUS_OK)
+			return IMPORT_MORE;
+		if (err->code != STATUS_UNAVAILABLE)
+			return IMPORT_BROKEN;
+	}
+	if (buffer_size(&reader->text) > IMPORT_ENTRY_BYTES_MAX) {
+		err->code = STATUS_INVALID;
+		error_wrap(err, "an entry of over %u MB begins here",
+		    IMPORT_ENTRY_BYTES_MAX >> 20);
+		return IMPORT_BROKEN;
+	}
+	return read_text(reader, err) == STATUS_OK ? IMPORT_MORE
+						   : IMPORT_BROKEN;
+}
+
+static enum import_found
+read_csv_row(struct import_reader *reader, struct import_text *text,
+    struct frame_request *out, struct error *err)
+{
+	enum import_found found = import_csv_next(&reader->csv, text, out, err);
+	enum import_csv_role role;
+
+	if (found != IMPORT_ITEM)
+		return found;
+	role = import_csv_row_role(&reader->csv);
+	if (role != IMPORT_CSV_FOOTER)
+		reader->total_line =
+		    role == IMPORT_CSV_TOTAL ? reader->line : 0;
+	return found;
+}
+
+uint64_t
+import_reader_total_line(const struct import_reader *reader)
+{
+	return reader->total_line;
+}
+
+static enum import_found
+read_next(struct import_reader *reader, struct import_text *text,
+    struct frame_request *out, struct error *err)
+{
+	switch (reader->form) {
+	case IMPORT_FORM_JSON:
+		return import_json_next(&reader->json, text, out, err);
+	case IMPORT_FORM_COMMANDS:
+		return import_commands_next(&reader->commands, text, out, err);
+	default:
+		return read_csv_row(reader, text, out, err);
+	}
+}
+
+enum import_found
+import_reader_next(
+    struct import_reader *reader, struct frame_request *out, struct error *err)
+{
+	for (;;) {
+		struct import_text text = {.is_whole = reader->is_whole};
+		enum import_found found = IMPORT_MORE;
+
+		if (reader->rdb != NULL)
+			return import_rdb_next(reader->rdb, out, err);
+		if (reader->json.parts.has_more)
+			return import_json_next(&reader->json, &text, out, err);
+		if (reader->commands.next == 0)
+			drop_empty_lines(reader);
+		reader->line = reader->next_line;
+		text.rest = current_text(reader);
+		if (reader->form == IMPORT_FORM_UNKNOWN && text.rest.size > 0)
+			reader->form = guess_form(text.rest);
+		if (text.rest.size > 0) {
+			found = read_next(reader, &text, out, err);
+			drop(reader, text.rest);
+		}
+		if (found == IMPORT_MORE && reader->is_whole &&
+		    import_rows_take(&reader->commands.rows, out))
+			return IMPORT_ITEM;
+		if (found == IMPORT_MORE)
+			found = read_more(reader, err);
+		else if (found == IMPORT_NOTHING)
+			continue;
+		/* The header is looked for in more lines than the first. */
+		if (found == IMPORT_BROKEN && reader->form == IMPORT_FORM_CSV &&
+		    reader->csv.delimiter == 0)
+			reader->line = 1;
+		if (found != IMPORT_MORE)
+			return found;
+	}
+}

@@ -1,0 +1,161 @@
+#include "kvctl/migrate/import/import_scan.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/codec/checksum.h"
+#include "common/client/moment.h"
+#include "kvctl/cli/arguments.h"
+#include "kvctl/cli/progress.h"
+#include "kvctl/connect/redis_login.h"
+#include "kvctl/migrate/live/spool_directory.h"
+#include "kvctl/migrate/loader/import_run.h"
+#include "kvctl/migrate/target/key_range.h"
+#include "common/client/redis/redis_address.h"
+#include "kvctl/migrate/import/redis_scan.h"
+
+static void
+show(void *context, const struct redis_scan_counts *counts)
+{
+	struct progress *progress = context;
+
+	progress->keys = counts->keys;
+	progress->bytes = counts->bytes;
+	progress_show(progress);
+}
+
+static void
+report_left_out(struct slice key)
+{
+	kvctl_say_bytes("left out, because the source cannot DUMP it: ", key);
+}
+
+static void
+report_index(struct slice name, const struct error *err)
+{
+	import_print("note: the search index %.*s is not imported: %s",
+	    (int)name.size, (const char *)name.data, err->text);
+}
+
+/*
+ * The copy is in the directory of --spool, or in the default one. A copy of one
+ * database or prefix has its own name, so no other import resumes from it.
+ * A suffix marks the copy of one shard of a Redis Cluster.
+ */
+static enum status
+find_place(const struct kvctl *kvctl, const struct redis_address *address,
+    struct import_scan *out, char shard_path[PATH_BYTES_MAX], struct error *err)
+{
+	const char *folder = kvctl->arguments->options[OPTION_SPOOL];
+	struct slice prefix = buffer_slice(&kvctl->keys.prefix);
+	char name[REDIS_ADDRESS_ENDPOINT_BYTES_MAX];
+	char scope[40] = "";
+	int size;
+	struct stat info;
+	time_t begun = time(NULL);
+	struct tm parts;
+
+	if (address->database >= 0 || prefix.size > 0)
+		snprintf(scope, sizeof(scope), "-%016" PRIx64,
+		    checksum64(prefix, (uint64_t)address->database));
+	redis_address_name(address, name);
+	size = snprintf(out->path, sizeof(out->path), "%s%simport-%s%s.rdb",
+	    folder != NULL ? folder : spool_directory_default(),
+	    folder != NULL ? "/" : "", name, scope);
+	if (size >= (int)sizeof(out->path) ||
+	    snprintf(shard_path, PATH_BYTES_MAX, "%s.shard", out->path) >=
+		PATH_BYTES_MAX)
+		return error_set(err, STATUS_INVALID, "--spool is too long");
+	out->is_part = stat(shard_path, &info) == 0;
+	if (out->is_part)
+		memcpy(out->path, shard_path, PATH_BYTES_MAX);
+	out->was_there = stat(out->path, &info) == 0;
+	if (out->was_there)
+		begun = info.st_mtime;
+	strftime(out->begun, sizeof(out->begun), "%Y-%m-%d %H:%M:%S",
+	    localtime_r(&begun, &parts));
+	return STATUS_OK;
+}
+
+static enum status
+copy(const struct kvctl *kvctl, const struct redis_address *address,
+    struct import_scan *out, struct error *err)
+{
+	struct progress progress = {.started_ms = moment_ms()};
+	char shard_path[PATH_BYTES_MAX];
+	const struct redis_scan_options options = {.address = address,
+	    .timeout_ms = kvctl->timeout_ms,
+	    .path = out->path,
+	    .shard_path = shard_path,
+	    .prefix = buffer_slice(&kvctl->keys.prefix),
+	    .on_left_out =
+		command_names_have(kvctl->arguments->options[OPTION_SKIP],
+		    slice_of_string("DUMP"))
+		? report_left_out
+		: NULL,
+	    .on_index_left_out = report_index,
+	    .on_progress = show,
+	    .context = &progress};
+	struct redis_scan_counts counts;
+	enum status status;
+
+	if (address->database < 0 && arguments_has(kvctl->arguments, OPTION_DB))
+		return error_set(err, STATUS_INVALID,
+		    "--db needs a single source database, as in "
+		    "redis://HOST/0");
+	if (find_place(kvctl, address, out, shard_path, err) != STATUS_OK)
+		return err->code;
+	if (out->was_there) {
+		import_print("resuming from the copy made at %s; delete %s to "
+			     "make a new one",
+		    out->begun, out->path);
+		return STATUS_OK;
+	}
+	import_print(
+	    "copying key by key; changes on %s from now on may be missed",
+	    address->endpoint);
+	status = redis_scan_copy(&options, &counts, err);
+	progress_clear();
+	if (counts.has_indexes)
+		import_print("note: search indexes are copied as FT.INFO "
+			     "describes them, without aliases, synonyms, "
+			     "PHONETIC and TEMPORARY");
+	if (status != STATUS_OK || !counts.is_part)
+		return status;
+	out->is_part = true;
+	memcpy(out->path, shard_path, PATH_BYTES_MAX);
+	import_print(
+	    "%s is a node of a Redis Cluster and has only a part of its "
+	    "keys; also import each other master",
+	    address->endpoint);
+	return STATUS_OK;
+}
+
+enum exit_code
+import_scan_copy(
+    const struct kvctl *kvctl, const char *url, struct import_scan *out)
+{
+	struct redis_address address;
+	struct error err;
+	enum status status;
+
+	*out = (struct import_scan){0};
+	if (redis_login_take(kvctl->arguments, url, &address, &err) !=
+	    STATUS_OK)
+		return kvctl_say(EXIT_MISUSED, "%s", err.text);
+	status = copy(kvctl, &address, out, &err);
+	redis_address_deinit(&address);
+	return status == STATUS_OK ? EXIT_DONE : kvctl_fail(&err);
+}
+
+void
+import_scan_end(const struct import_scan *scan)
+{
+	unlink(scan->path);
+	import_print(
+	    "changes on the source since %s may be missing", scan->begun);
+}

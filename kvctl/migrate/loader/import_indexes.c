@@ -1,0 +1,160 @@
+#include "kvctl/migrate/loader/import_indexes.h"
+
+#include "common/base/text.h"
+#include "kvctl/cli/arguments.h"
+#include "kvctl/migrate/indexes/index_copy.h"
+#include "common/client/redis/redis_server.h"
+#include "kvctl/migrate/target/target_set.h"
+
+#define NAME_SHOWN_BYTES 80
+
+struct index_import {
+	const struct import_options *options;
+	struct import_counts *counts;
+	int database; /* the file's only one, for --db; -1: not known yet */
+};
+
+bool
+import_takes_indexes(const struct kvctl *kvctl)
+{
+	return !kvctl_has_key_range(kvctl) &&
+	    !command_names_have(kvctl->arguments->options[OPTION_SKIP],
+		slice_of_string("MODULE"));
+}
+
+/* Turns a database of the file into that of the node. */
+static enum status
+map_database(struct index_import *import, uint8_t *database, struct error *err)
+{
+	const struct kvctl *kvctl = import->options->kvctl;
+
+	if (!arguments_has(kvctl->arguments, OPTION_DB))
+		return STATUS_OK;
+	if (import->database < 0)
+		import->database = *database;
+	if (import->database != *database)
+		return error_set(err, STATUS_INVALID,
+		    "--db imports only database %d", import->database);
+	*database = kvctl->database;
+	return STATUS_OK;
+}
+
+static struct node_link *
+find_link(const struct index_import *import, uint8_t database)
+{
+	return &target_set_find(import->options->targets, database, SLICE_EMPTY)
+		    ->writer.link;
+}
+
+/*
+ * A node that cannot have indexes may still take all keys of an export. But the
+ * loss of a module's data or commands always needs --skip.
+ */
+static enum status
+report_failure(const struct index_import *import,
+    const struct listed_index *index, const struct error *err)
+{
+	const struct import_options *options = import->options;
+	bool fails = err->code == STATUS_CONFLICT
+	    ? !options->only_absent
+	    : err->code == STATUS_CORRUPT || index->is_module_data;
+
+	if (failover_is_passing(err->code))
+		return err->code;
+	/* The run that writes will report it. */
+	if (options->is_dry_run && !import_is_check(options->kvctl))
+		return STATUS_OK;
+	import->counts->lost_indexes += fails;
+	import_print("%sthe search index %.*s of database %u is not imported: "
+		     "%s",
+	    fails ? "" : "note: ", TEXT_SHOWN(index->name, NAME_SHOWN_BYTES),
+	    index->database, err->text);
+	return STATUS_OK;
+}
+
+static enum status
+write_index(void *context, struct redis_client *client, struct error *err)
+{
+	const struct listed_index *index = context;
+
+	if (redis_server_select(client, index->database, err) != STATUS_OK)
+		return err->code;
+	return index_copy_write(
+	    client, index->script, INDEX_CONFLICT_FAILS, err);
+}
+
+static enum status
+import_index(struct index_import *import, const struct listed_index *index,
+    struct error *err)
+{
+	const struct import_scope *scope = import->options->scope;
+	struct listed_index copy = *index;
+
+	if (scope != NULL && scope->database >= 0 &&
+	    scope->database != index->database)
+		return STATUS_OK;
+	if (map_database(import, &copy.database, err) != STATUS_OK ||
+	    (!import->options->is_dry_run &&
+		node_link_run(find_link(import, copy.database), write_index,
+		    &copy, err) != STATUS_OK))
+		return report_failure(import, index, err);
+	import->counts->indexes++;
+	import->counts->module_indexes += index->is_module_data;
+	return STATUS_OK;
+}
+
+static enum status
+import_change(
+    struct index_import *import, struct index_change change, struct error *err)
+{
+	const struct listed_index index = {.database = change.database,
+	    .is_module_data = true,
+	    .name = change.words[1]};
+
+	if (map_database(import, &change.database, err) != STATUS_OK ||
+	    (!import->options->is_dry_run &&
+		index_change_run(change, find_link(import, change.database),
+		    err) != STATUS_OK))
+		return report_failure(import, &index, err);
+	return STATUS_OK;
+}
+
+enum status
+import_indexes_write(const struct import_options *options,
+    const struct import_indexes *indexes, int database,
+    struct import_counts *counts, struct error *err)
+{
+	struct index_import import = {options, counts, database};
+	struct slice changes = buffer_slice(&indexes->changes.queued);
+	struct slice listed = buffer_slice(&indexes->list.bytes);
+	enum status status = STATUS_OK;
+	struct index_change change;
+	struct listed_index index;
+	struct arena memory = {0};
+
+	if (listed.size + changes.size == 0 || options->has_only_keys)
+		return STATUS_OK;
+	if (!import_takes_indexes(options->kvctl)) {
+		if (!options->is_dry_run)
+			import_print("note: search indexes are not imported, "
+				     "because of the key range or --skip");
+		return STATUS_OK;
+	}
+	while (status == STATUS_OK && index_list_next(&listed, &index))
+		status = import_index(&import, &index, err);
+	while (status == STATUS_OK &&
+	    index_changes_next(&changes, &memory, &change))
+		status = import_change(&import, change, err);
+	arena_deinit(&memory);
+	return status;
+}
+
+enum status
+import_indexes_check(const struct import_counts *counts, struct error *err)
+{
+	if (counts->lost_indexes == 0)
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "the import lacks search indexes; remove the cause and run it "
+	    "again, or import no index with --skip MODULE");
+}

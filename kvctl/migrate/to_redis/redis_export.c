@@ -1,0 +1,429 @@
+#include "kvctl/migrate/to_redis/redis_export.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "common/base/mem.h"
+#include "common/os/random.h"
+#include "common/engine/types/hash_fields.h"
+#include "common/engine/types/value_module.h"
+#include "common/client/moment.h"
+#include "common/client/redis/redis_client.h"
+#include "kvctl/migrate/to_redis/redis_export_private.h"
+#include "common/protocols/binary/frame_format.h"
+#include "common/protocols/binary/frame_reply.h"
+#include "common/protocols/binary/frame_request.h"
+
+/* Events that are taken at a time, and the memory that their keys may have. */
+#define EVENTS_MAX 20000u
+#define CHANGES_BYTES_MAX (256u << 20)
+
+/* Keys that are read at a time. */
+#define BATCH_KEYS 500u
+
+#define WAIT_MS 100
+#define SAVE_MS 200
+#define DEFINITIONS_POLL_MS 1000
+
+static void
+on_refused(
+    void *context, unsigned database, struct slice key, struct slice reason)
+{
+	struct redis_export *export = context;
+
+	if (export->large.node != NULL)
+		redis_export_large_refuse(export, reason);
+	else
+		redis_export_refuse(export, database, key, reason);
+}
+
+struct redis_export *
+redis_export_create(const struct redis_export_options *options)
+{
+	struct redis_export *export = mem_new(sizeof(*export));
+	uint64_t number;
+
+	random_fill(&number, sizeof(number));
+	snprintf(export->owner, sizeof(export->owner), "%016" PRIx64, number);
+	export->options = *options;
+	failover_init_like(&export->told_by, options->nodes);
+	failover_init_like(&export->node.nodes, options->nodes);
+	export->node.consistency = CONSISTENCY_QUORUM;
+	export->target = (struct redis_target){
+	    .mark_database = redis_export_database(export, 0),
+	    .on_refused = on_refused,
+	    .context = export};
+	buffer_printf(&export->target.mark_key, EXPORT_KEY);
+	if (options->prefix.size > 0) {
+		buffer_append_byte(&export->target.mark_key, ':');
+		buffer_append_slice(&export->target.mark_key, options->prefix);
+	}
+	return export;
+}
+
+/* The next step begins from the place that is kept at the target. */
+static void
+stop(struct redis_export *export)
+{
+	redis_target_close(&export->target);
+	event_reader_deinit(&export->reader);
+	failover_disconnect(&export->told_by);
+	change_set_clear(&export->changes);
+	change_set_clear(&export->sending);
+	export->is_sending = false;
+	redis_export_large_end(&export->large);
+	change_set_clear(&export->deletions);
+	export->sweep.is_on = false;
+	export->libraries.is_sent = false;
+	export->indexes.is_sent = false;
+	export->polled_ms = 0;
+}
+
+void
+redis_export_close(struct redis_export *export)
+{
+	if (export == NULL)
+		return;
+	stop(export);
+	buffer_deinit(&export->sweep.keys);
+	function_libraries_deinit(&export->libraries.sent);
+	redis_export_indexes_deinit(&export->indexes);
+	failover_deinit(&export->told_by);
+	node_link_deinit(&export->node);
+	buffer_deinit(&export->target.mark_key);
+	mem_free(export);
+}
+
+enum status
+redis_export_prepare(
+    const struct redis_export_options *options, struct error *err)
+{
+	struct redis_export_options anew = *options;
+	struct redis_export *export;
+	enum status status;
+	bool is_current;
+
+	anew.start = EXPORT_FROM_START;
+	export = redis_export_create(&anew);
+	/* The first step keeps the place. */
+	status = redis_export_step(export, &is_current, err);
+	redis_export_close(export);
+	return status;
+}
+
+struct redis_export_stats
+redis_export_stats(const struct redis_export *export)
+{
+	struct redis_export_stats figures = export->figures;
+	const struct export_progress *reached = &export->reached;
+
+	figures.behind_ms =
+	    reached->known_ms == 0 ? 0 : moment_ms() - reached->known_ms;
+	figures.sequence = export_progress_sequence(reached);
+	figures.is_copying = !export->has_begun || reached->deletes ||
+	    reached->since != EXPORT_NOT;
+	return figures;
+}
+
+/* Changes */
+
+void
+redis_export_clean(struct redis_export *export)
+{
+	struct buffer end = {0};
+
+	buffer_append_prefix_end(&end, export->options.prefix);
+	export->now.deletes = true;
+	change_set_add_range(&export->deletions,
+	    &(struct changed_range){export->options.database < 0
+		    ? FRAME_EVERY_DATABASE
+		    : (uint8_t) export->options.database,
+		export->options.prefix, buffer_slice(&end)});
+	buffer_deinit(&end);
+}
+
+/* Changes are missing before the event: it finds them by other means. */
+static enum status
+miss(struct redis_export *export, const struct frame_event *event,
+    struct error *err)
+{
+	if (redis_export_learn_store(export, err) != STATUS_OK)
+		return err->code;
+	export_progress_miss(&export->now, event->place, export->store);
+	redis_export_clean(export);
+	return STATUS_OK;
+}
+
+void
+redis_export_note(
+    struct redis_export *export, uint8_t database, struct slice key)
+{
+	if (redis_export_is_data(key))
+		change_set_add_key(&export->changes, database, key);
+}
+
+enum status
+redis_export_take(struct redis_export *export, const struct frame_event *event,
+    struct error *err)
+{
+	switch (event->kind) {
+	case FRAME_EVENT_GAP:
+		return miss(export, event, err);
+	case FRAME_EVENT_PUT:
+	case FRAME_EVENT_DELETE:
+	case FRAME_EVENT_EXPIRED:
+		redis_export_note(export, event->database, event->key);
+		break;
+	case FRAME_EVENT_DELETE_RANGE:
+		export->now.deletes = true;
+		change_set_add_range(&export->deletions,
+		    &(struct changed_range){
+			event->database, event->key, event->value});
+		break;
+	default:
+		break;
+	}
+	/* Within a group there is none. */
+	if (event->place.size > 0)
+		export_progress_move(&export->now, event->place);
+	return STATUS_OK;
+}
+
+/*
+ * Receives the node's events, waiting up to `wait_ms`. An export with too many
+ * pending keys stops reading; it later gets a gap, which costs less.
+ */
+static enum status
+take_events(struct redis_export *export, uint64_t wait_ms, struct error *err)
+{
+	uint64_t deadline_ns = wait_ms > 0 ? moment_ns_after(wait_ms) : 0;
+
+	for (unsigned i = 0; i < EVENTS_MAX &&
+	     change_set_bytes(&export->changes) < CHANGES_BYTES_MAX;
+	     i++) {
+		struct frame_failure failure;
+		struct frame_event event;
+		enum status status = event_reader_next(
+		    &export->reader, deadline_ns, &event, &failure, err);
+
+		if (status == STATUS_TIMEOUT) {
+			export->now.known_ms = moment_ms();
+			return STATUS_OK;
+		}
+		if (status != STATUS_OK)
+			return status;
+		if (redis_export_take(export, &event, err) != STATUS_OK)
+			return err->code;
+		/* Do not wait for further events. */
+		deadline_ns = 0;
+	}
+	return STATUS_OK;
+}
+
+/* Values */
+
+enum status
+redis_export_read(struct redis_export *export, unsigned database,
+    struct slice keys, uint32_t count, uint8_t flags, struct frame_reply *out,
+    struct error *err)
+{
+	struct frame_request request = {.opcode = FRAME_OPCODE_MULTI_GET,
+	    .flags =
+		(uint8_t)(flags | FRAME_CONSISTENCY_QUORUM | FRAME_NO_TOUCH),
+	    .database = (uint8_t)database,
+	    .list = keys,
+	    .count = count};
+
+	return failover_call(&export->node.nodes, &request, out, err);
+}
+
+void
+redis_export_refuse(struct redis_export *export, unsigned database,
+    struct slice key, struct slice reason)
+{
+	export->options.on_refused(
+	    ++export->figures.refused, database, key, reason);
+}
+
+/* Has the target have what the node says that the key has. */
+static void
+put_value(struct redis_export *export, const struct changed_key *key,
+    const struct frame_entry *entry)
+{
+	unsigned database = redis_export_database(export, key->database);
+
+	if (entry->state == FRAME_KEY_ABSENT) {
+		redis_target_delete(&export->target, key->key);
+		export->figures.deleted++;
+		return;
+	}
+	if (!value_is_known((enum value_type)entry->type, entry->value)) {
+		redis_export_refuse(export, database, key->key,
+		    slice_of_string(
+			"this release of kvctl does not know its type"));
+		return;
+	}
+	if (hash_has_deadlines((enum value_type)entry->type, entry->value) &&
+	    !export->target.expires_fields) {
+		redis_export_refuse(export, database, key->key,
+		    slice_of_string(TARGET_LACKS_FIELD_EXPIRY));
+		return;
+	}
+	if (entry->type == VALUE_JSON && !export->target.has_json) {
+		redis_export_refuse(export, database, key->key,
+		    slice_of_string("the server lacks the JSON module"));
+		return;
+	}
+	redis_target_put(&export->target, key->key,
+	    (enum value_type)entry->type, entry->value, entry->ttl_ms);
+	export->figures.written++;
+	export->figures.bytes += entry->value.size;
+}
+
+/* Sends what the last keys have; those for which no reply has room stay. */
+static enum status
+send_values(struct redis_export *export, struct error *err)
+{
+	struct change_set *set = &export->sending;
+	struct changed_key *keys = set->keys;
+	uint32_t end = set->key_count;
+	uint32_t start = end - 1;
+	uint64_t bytes = export->figures.bytes;
+	struct buffer list = {0};
+	struct frame_reply reply;
+	struct frame_entry entry;
+	enum status status;
+
+	if (redis_target_select(&export->target,
+		redis_export_database(export, keys[start].database),
+		err) != STATUS_OK)
+		return err->code;
+	while (start > 0 && end - start < BATCH_KEYS &&
+	    keys[start - 1].database == keys[start].database)
+		start--;
+	for (uint32_t i = start; i < end; i++)
+		frame_list_add_key(&list, keys[i].key);
+	status = redis_export_read(export, keys[start].database,
+	    buffer_slice(&list), end - start,
+	    FRAME_WITH_TYPES | FRAME_WITH_DEADLINES, &reply, err);
+	buffer_deinit(&list);
+	if (reply.failure.status == FRAME_STATUS_TOO_LARGE) {
+		struct changed_key first = keys[start];
+
+		/* That one never waits for room. */
+		keys[start] = keys[end - 1];
+		set->key_count--;
+		return redis_export_large_begin(export, &first, err);
+	}
+	if (status != STATUS_OK)
+		return status;
+	set->key_count = start;
+	for (uint32_t i = start; i < end; i++) {
+		if (!frame_reply_next_value(&reply.list, &entry))
+			return error_set(err, STATUS_CORRUPT,
+			    "the node's reply lacks some of the requested "
+			    "keys");
+		if (entry.state == FRAME_KEY_OMITTED) {
+			keys[set->key_count++] = keys[i];
+			continue;
+		}
+		put_value(export, &keys[i], &entry);
+		if (redis_target_push(&export->target, err) != STATUS_OK)
+			return err->code;
+	}
+	if (export->options.bytes_per_s > 0)
+		export->allowed_ms = moment_ms() +
+		    (export->figures.bytes - bytes) * 1000 /
+			export->options.bytes_per_s;
+	return redis_target_settle(&export->target, err);
+}
+
+/* Steps */
+
+enum status
+redis_export_definitions(struct redis_export *export, struct error *err)
+{
+	if (redis_export_require_target(export, err) != STATUS_OK ||
+	    redis_export_libraries(export, err) != STATUS_OK ||
+	    redis_export_indexes(export, err) != STATUS_OK)
+		return err->code;
+	export->polled_ms = moment_ms();
+	return STATUS_OK;
+}
+
+static bool
+is_sent(const struct redis_export *export)
+{
+	return export->sending.key_count == 0 && export->large.node == NULL;
+}
+
+/* All of `sending` is there: the next ones follow, if there are any. */
+static enum status
+turn(struct redis_export *export, bool *is_current, struct error *err)
+{
+	if (export->is_sending)
+		export->reached = export->then;
+	export->is_sending = false;
+	change_set_clear(&export->sending);
+	if ((export->polled_ms == 0 ||
+		moment_ms() - export->polled_ms >= DEFINITIONS_POLL_MS) &&
+	    redis_export_definitions(export, err) != STATUS_OK)
+		return err->code;
+	if (moment_ms() - export->saved_ms >= SAVE_MS &&
+	    redis_export_save(export, err) != STATUS_OK)
+		return err->code;
+	if (export->now.since != EXPORT_NOT &&
+	    redis_export_compare(export, err) != STATUS_OK)
+		return err->code;
+	if (export->changes.key_count == 0) {
+		export->reached = export->now;
+		*is_current =
+		    export->now.since == EXPORT_NOT && !export->now.deletes;
+		return *is_current ? take_events(export, WAIT_MS, err)
+				   : STATUS_OK;
+	}
+	export->sending = export->changes;
+	export->changes = (struct change_set){0};
+	export->is_sending = true;
+	change_set_sort(&export->sending);
+	export->then = export->now;
+	return STATUS_OK;
+}
+
+static enum status
+run(struct redis_export *export, bool *is_current, struct error *err)
+{
+	uint64_t now_ms = moment_ms();
+	uint64_t wait_ms =
+	    export->allowed_ms > now_ms ? export->allowed_ms - now_ms : 0;
+
+	if (take_events(export, wait_ms < WAIT_MS ? wait_ms : WAIT_MS, err) !=
+	    STATUS_OK)
+		return err->code;
+	if (wait_ms > 0)
+		return STATUS_OK;
+	if (export->deletions.range_count > 0 &&
+	    redis_export_sweep(export, err) != STATUS_OK)
+		return err->code;
+	if (is_sent(export))
+		return turn(export, is_current, err);
+	if (export->large.node != NULL)
+		return redis_export_large_step(export, err);
+	return send_values(export, err);
+}
+
+enum status
+redis_export_step(
+    struct redis_export *export, bool *is_current, struct error *err)
+{
+	enum status status;
+
+	*is_current = false;
+	status = export->target.client == NULL ? redis_export_begin(export, err)
+					       : run(export, is_current, err);
+	export->figures.lacks_replicas =
+	    redis_client_has_error(export->target.client, "NOREPLICAS");
+	if (status != STATUS_OK)
+		stop(export);
+	return status;
+}
