@@ -8,65 +8,12 @@
 set -u
 cd "$(dirname "$0")/../.." || exit
 sources=$(git ls-files --cached --others --exclude-standard \
-    'common/*.[ch]' 'config/*.[ch]' 'supervisor/*.[ch]' 'storaged/*.[ch]' \
-    'frontend/*.[ch]' 'replicator/*.[ch]' 'packaging/*.[ch]') || exit
+    '*.[ch]' ':!tests') || exit
 tests=$(git ls-files --cached --others --exclude-standard 'tests/*.[ch]')
 findings=$(mktemp)
 trap 'rm -f "$findings"' EXIT
 
-awk '
-FILENAME == ARGV[1] {
-	if ($0 ~ /^#/ || $0 == "")
-		next
-	split($0, halves, ":")
-	allowed[halves[1]] = halves[2] " "
-	next
-}
-FNR == 1 {
-	# The longest listed folder that holds the file decides.
-	room = FILENAME
-	do {
-		sub(/\/[^\/]*$/, "", room)
-	} while (!(room in allowed) && room ~ /\//)
-	if (!(room in allowed))
-		print FILENAME ":1: its folder is not in tests/tidy/layers"
-}
-# Other headers include these too, so their names are checked as well.
-allowed[room] ~ / -encodings / &&
-    (/^#include ".*\/(large|hash_fields|chunked_string|buckets)\.h"/ ||
-    /^#include ".*\/live_entry\.h"/ || /entry_is_live\(/ ||
-    /(^|[^a-z_])(large|buckets|chunked_string|hash_fields?)_[a-z_]+\(/ ||
-    /(^|[^a-z_])hash_(has_deadlines|is_expired|first_deadline)\(/ ||
-    /(^|[^a-z_])hash_(count_expired|tag)\(/ ||
-    /packed_(open|[a-z]+_live)\(|view_reader_(get|find|find_at|scan)\(/ ||
-    /VALUE_(TIMED_HASH|CHUNKED_STRING)|[.>]buckets[.,;)]/) {
-	print FILENAME ":" FNR ": " room " must read values through value_view.h"
-}
-/^#include "/ {
-	split($0, quoted, "\"")
-	path = quoted[2]
-	count = split(allowed[room], may, " ")
-	ok = index(path, room "/") == 1
-	for (i = 1; i <= count; i++)
-		if (index(path, may[i] "/") == 1)
-			ok = 1
-	if (room ~ /^frontend/ && room !~ /^frontend\/(workers|client|kvctl)/)
-		ok = ok && path !~ /^(storaged|replicator)\// &&
-		    path !~ /^frontend\/(workers|client|kvctl)\//
-	if (!ok)
-		print FILENAME ":" FNR ": " room " may not include " path
-}
-/^#include <(event2|expat|nng|openssl|yaml|http_parser|jansson|lz4|zstd|xxhash|raft|lua5.1)/ {
-	split($0, angled, /[<>]/)
-	count = split(allowed[room], may, " ")
-	ok = 0
-	for (i = 1; i <= count; i++)
-		if (may[i] ~ /^\+/ && index(angled[2], substr(may[i], 2)) == 1)
-			ok = 1
-	if (!ok)
-		print FILENAME ":" FNR ": " room " may not include " angled[2]
-}
-' tests/tidy/layers $sources >>"$findings"
+tests/tidy/includes.py $sources >>"$findings" 2>&1
 tests/tidy/circles.py >>"$findings"
 tests/tidy/second_ways.py $sources $tests >>"$findings" 2>&1
 tests/tidy/unrun.py >>"$findings" 2>&1
