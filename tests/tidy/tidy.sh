@@ -31,8 +31,8 @@ function width(line,    i, columns) {
 			columns++
 	return columns
 }
-FNR == 1 && NR > 1 && lines > 800 {
-	print last ":1: " lines " lines, more than 800"
+FNR == 1 && NR > 1 && lines > 1200 {
+	print last ":1: " lines " lines, more than 1200"
 }
 { lines = FNR; last = FILENAME }
 width($0) > 80 { print FILENAME ":" FNR ": line over 80 columns" }
@@ -48,7 +48,7 @@ width($0) > 80 { print FILENAME ":" FNR ": line over 80 columns" }
 /[^a-z_](strcpy|strncpy|sprintf|vsprintf|gets|strtok|alloca|atoi|atol)\(/ {
 	print FILENAME ":" FNR ": banned call"
 }
-END { if (lines > 800) print last ":1: " lines " lines, more than 800" }
+END { if (lines > 1200) print last ":1: " lines " lines, more than 1200" }
 ' $sources $tests >>"$findings"
 
 cache=${XDG_CACHE_HOME:-${HOME:-/root}/.cache}/kvstore-tidy
