@@ -1,5 +1,4 @@
 $(call library,replicator/service,\
     link_access.c node_options.c,\
-    replicator/membership,)
-$(call program,replicator,replicator/service,main.c,replicator/service \
-    replicator/reads replicator/pubsub)
+    replicator/reads replicator/pubsub replicator/membership,)
+$(call program,replicator,replicator/service,main.c,replicator/service)
