@@ -4,8 +4,9 @@ $(call library,workers/launcher,\
     process.c redis_files.c server_state.c store_age.c store_check.c \
     store_record.c stored_settings.c stored_users.c translation.c users.c \
     variables.c volume.c watchdog.c,\
-    common/protocols/workers common/protocols/access common/protocols/resp \
-    common/protocols/rdb common/client storaged supervisor,\
+    common/revision common/protocols/workers common/protocols/access \
+    common/protocols/resp common/protocols/rdb common/client storaged \
+    supervisor,\
     -ljansson)
 $(call unit_tests,workers/launcher,test_store_record test_translation)
 
