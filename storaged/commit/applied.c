@@ -12,7 +12,6 @@
 #include "common/engine/command/key_space.h"
 #include "common/engine/journal/journal.h"
 #include "common/engine/lsm/view/control.h"
-#include "common/engine/lsm/view/control_history.h"
 #include "common/engine/lsm/view/view.h"
 #include "common/metrics/metrics.h"
 #include "common/os/progress.h"

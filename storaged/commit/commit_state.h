@@ -1,8 +1,9 @@
 /*
- * commit_state - the state shared by the files of the commit pipeline, and
- * private to them. Each file calls only those listed before it: applied.c
- * applies and freezes, write.c handles a batch, entry.c handles an entry of a
- * replicated log, and clock_tick.c makes the time-driven writes.
+ * commit_state - the state of the commit pipeline. Each file calls only those
+ * listed before it: applied.c applies and freezes, write.c handles a batch,
+ * entry.c handles an entry of a replicated log, and clock_tick.c makes the
+ * time-driven writes. Each path of a write has its own file; together they
+ * would fill a file to its limit.
  */
 #ifndef STORAGED_COMMIT_COMMIT_STATE_H
 #define STORAGED_COMMIT_COMMIT_STATE_H

@@ -1,8 +1,8 @@
 /*
- * repair_state - what the files of the repair share: db_repair.c decides and
- * carries out, repair_tables.c is about tables, repair_journal.c about the
- * journal, repair_large.c about large values, repair_shard.c about slots and
- * moves. No other file includes this.
+ * repair_state - the state of a repair. db_repair.c decides and carries it out,
+ * repair_tables.c is about tables, repair_journal.c about the journal,
+ * repair_large.c about large values, and repair_shard.c about slots and moves.
+ * Together they exceed the limit of a file.
  */
 #ifndef STORAGED_INSPECT_REPAIR_STATE_H
 #define STORAGED_INSPECT_REPAIR_STATE_H

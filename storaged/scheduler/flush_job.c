@@ -6,7 +6,6 @@
 #include "common/base/sync_point.h"
 #include "common/engine/lsm/record/merge.h"
 #include "common/engine/lsm/view/control.h"
-#include "common/engine/lsm/view/control_history.h"
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"
 #include "common/os/sleep.h"

@@ -1,32 +1,45 @@
+/*
+ * Writes go to the active memtable. When it is full it is frozen, and a spare,
+ * prepared ahead of time if possible, takes its place. A change of tables has
+ * two steps: tree_record_*() makes it durable in the manifest, and
+ * tree_install_*() then makes it current. Each change of memtables or tables
+ * ends in a new view for the readers.
+ */
 #include "storaged/tree/tree.h"
 
 #include <inttypes.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/memory_budget.h"
+#include "common/engine/apply/apply.h"
 #include "common/engine/lsm/memtable/memtable_reader.h"
 #include "common/engine/lsm/table/block_cache.h"
-#include "common/engine/lsm/view/control_history.h"
+#include "common/engine/lsm/view/control.h"
+#include "common/engine/lsm/view/memtable_place.h"
 #include "common/engine/lsm/view/view.h"
 #include "common/engine/lsm/view/view_description.h"
 #include "common/engine/lsm/view/view_path.h"
 #include "common/engine/lsm/view/view_publisher.h"
+#include "common/engine/lsm/view/view_read_ahead.h"
 #include "common/engine/lsm/view/view_scan.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
 #include "common/store/store_files.h"
 #include "common/store/store_layout.h"
-#include "common/engine/apply/apply.h"
 #include "storaged/manifest/manifest.h"
 #include "storaged/options/shard_config.h"
+#include "storaged/tree/memtable_pool.h"
 #include "storaged/tree/quarantine.h"
 #include "storaged/tree/removal.h"
-#include "storaged/tree/tree_private.h"
 
 /* With small memtables too, three of the largest values may await a flush. */
 #define BACKLOG_BYTES_MIN (48u << 20)
@@ -40,6 +53,221 @@
 
 /* The engine refuses writes long before so many wait to be flushed. */
 #define TREE_MEMTABLES_MAX 256
+
+#define LINK_CHECKS_PER_CALL 64
+
+struct tree {
+	const struct shard_config *config; /* borrowed */
+	char tables_directory[PATH_BYTES_MAX];
+	struct catalog catalog;
+	pthread_mutex_t manifest_lock; /* of the next two */
+	struct manifest *manifest;
+	unsigned recorded_count; /* edits in it, not yet in the catalog */
+	bool is_writable; /* see tree_make_writable() */
+	_Atomic uint64_t next_number;
+	/*
+	 * For a memtable that a write cannot wait for. It is drawn early, so
+	 * that a spare which is being made meanwhile can follow that memtable.
+	 */
+	uint64_t urgent_number;
+	struct memtable_writer *active;
+	struct frozen_memtable *frozen; /* oldest first */
+	size_t frozen_count;
+	struct memtable_writer *spare;
+	_Atomic size_t memtable_bytes; /* of the next memtables */
+	bool recycles; /* the next memtables do */
+	struct memtable_pool pool;
+	/* In tables by now, and in the view that readers still have. */
+	struct memtable_writer **flushed;
+	size_t flushed_count;
+	struct removal removal;
+	struct quarantine quarantine;
+	struct block_cache *cache;
+	struct view *view; /* what this process itself reads in */
+	struct view_read_ahead read_ahead;
+	struct view_publisher *publisher;
+	bool live; /* readers have a view of this incarnation */
+	uint64_t first_sequence; /* of the active memtable */
+	uint64_t published_sequence; /* once live */
+	uint64_t store_clock_ms;
+	size_t link_round; /* selects the tables whose links are checked next */
+};
+
+/* Making changes durable */
+
+/* Makes `edit` durable, but does not yet apply it to the catalog. */
+static enum status
+tree_record_edit(struct tree *tree, const struct edit *edit, struct error *err)
+{
+	enum status status;
+
+	pthread_mutex_lock(&tree->manifest_lock);
+	status = manifest_append(tree->manifest, edit, err);
+	if (status == STATUS_OK)
+		tree->recorded_count++;
+	pthread_mutex_unlock(&tree->manifest_lock);
+	return status == STATUS_OK ? status : error_wrap(err, "manifest");
+}
+
+/* The catalog has what an edit said. */
+static void
+tree_note_installed(struct tree *tree)
+{
+	pthread_mutex_lock(&tree->manifest_lock);
+	CHECK(tree->recorded_count > 0);
+	tree->recorded_count--;
+	pthread_mutex_unlock(&tree->manifest_lock);
+}
+
+/*
+ * Begins a new manifest if the current one has grown enough. Only where it
+ * holds what the catalog has can the catalog replace it.
+ */
+static enum status
+tree_renew_manifest(struct tree *tree, struct error *err)
+{
+	enum status status = STATUS_OK;
+
+	pthread_mutex_lock(&tree->manifest_lock);
+	if (tree->recorded_count == 0 &&
+	    manifest_wants_renewal(
+		tree->manifest, tree->config->options.manifest_bytes_min))
+		status = manifest_renew(tree->manifest, &tree->catalog, err);
+	pthread_mutex_unlock(&tree->manifest_lock);
+	/* Where there is no space now, the next change tries again. */
+	return status == STATUS_OK || status == STATUS_NO_SPACE
+	    ? STATUS_OK
+	    : error_wrap(err, "manifest");
+}
+
+/* The next memtables, in new or reused files */
+
+static struct memtable_options
+describe_memtable(const struct tree *tree, uint64_t number)
+{
+	return (struct memtable_options){
+	    .number = number,
+	    .store_id = tree->config->options.store_id,
+	    .shard = tree->config->options.shard,
+	    .first_sequence = 1,
+	    .capacity_bytes = tree->memtable_bytes,
+	};
+}
+
+/* A memtable does not grow if others have filled the runtime directory. */
+static enum status
+create_memtable(const struct tree *tree, struct memtable_options *options,
+    size_t needed_bytes, struct memtable_writer **out, struct error *err)
+{
+	const struct shard_config *config = tree->config;
+	size_t least = u64_max(needed_bytes, config->options.memtable_bytes);
+	struct memtable_place place = {
+	    .fs = config->options.fs,
+	    .runtime = config->runtime_directory,
+	    .disk = config->directory,
+	    .prefers_disk = needed_bytes > config->options.memtable_bytes &&
+		needed_bytes > memory_budget(BUDGET_BATCH_MEMTABLE, SIZE_MAX),
+	};
+
+	if (options->capacity_bytes > least &&
+	    !memtable_place_fits(&place, 2 * options->capacity_bytes))
+		options->capacity_bytes = least;
+	return memtable_place_create(&place, options, out, err);
+}
+
+/* Makes a memtable of the planned size, or a larger one if `need` takes it. */
+static enum status
+tree_make_memtable(struct tree *tree, uint64_t number, uint64_t first_sequence,
+    const struct apply_need *need, struct memtable_writer **out,
+    struct error *err)
+{
+	struct memtable_options options = describe_memtable(tree, number);
+	size_t needed =
+	    memtable_capacity_for(need->entries, need->bytes, need->ranges);
+
+	options.first_sequence = first_sequence;
+	if (needed > options.capacity_bytes) {
+		options.capacity_bytes = needed;
+		memtable_pool_clear(&tree->pool);
+	}
+	*out = memtable_pool_reuse(&tree->pool, &options);
+	return *out != NULL ? STATUS_OK
+			    : create_memtable(tree, &options, needed, out, err);
+}
+
+bool
+tree_wants_spare(const struct tree *tree)
+{
+	return tree->spare == NULL;
+}
+
+enum status
+tree_make_spare(
+    struct tree *tree, struct memtable_writer **out, struct error *err)
+{
+	struct memtable_options options =
+	    describe_memtable(tree, atomic_fetch_add(&tree->next_number, 1));
+
+	return create_memtable(tree, &options, 0, out, err);
+}
+
+void
+tree_give_spare(struct tree *tree, struct memtable_writer *spare)
+{
+	/*
+	 * Numbers tell which memtable is newer: one that was numbered before
+	 * the active memtable cannot follow it. Two others may have been made
+	 * in the meantime, for batches that could not wait.
+	 */
+	if (tree->spare != NULL ||
+	    (tree->active != NULL &&
+		memtable_writer_number(spare) <
+		    memtable_writer_number(tree->active)))
+		memtable_pool_add(&tree->pool, spare);
+	else
+		tree->spare = spare;
+}
+
+bool
+tree_reuse_spare(struct tree *tree)
+{
+	struct memtable_options options;
+
+	if (tree->spare != NULL || tree->pool.count == 0)
+		return false;
+	options =
+	    describe_memtable(tree, atomic_fetch_add(&tree->next_number, 1));
+	tree->spare = memtable_pool_reuse(&tree->pool, &options);
+	return tree->spare != NULL;
+}
+
+/* Returns true if the spare has that size, and the plan a smaller one. */
+static bool
+is_spare_over(const struct tree *tree, size_t bytes)
+{
+	return tree->spare != NULL && tree->memtable_bytes < bytes &&
+	    memtable_writer_has_capacity(tree->spare, bytes);
+}
+
+void
+tree_plan_recycling(struct tree *tree, bool recycles)
+{
+	tree->recycles = recycles;
+}
+
+void
+tree_plan_memtables(struct tree *tree, size_t bytes, size_t kept_count)
+{
+	tree->memtable_bytes = bytes;
+	memtable_pool_limit(&tree->pool, bytes, kept_count);
+	if (is_spare_over(tree, tree->config->options.grown_memtable_bytes) ||
+	    is_spare_over(tree, tree->config->large_memtable_bytes)) {
+		memtable_pool_add(&tree->pool, tree->spare);
+		tree->spare = NULL;
+	}
+}
+
+/* Memtables, tables and views */
 
 void
 tree_close(struct tree *tree)
@@ -793,4 +1021,36 @@ uint64_t
 tree_take_damaged(struct tree *tree)
 {
 	return tree->view == NULL ? 0 : view_take_damaged(tree->view);
+}
+
+/* The tables that a backup or a snapshot shares by hard links */
+
+static bool
+has_second_link(const struct tree *tree, const struct table_file *table)
+{
+	char path[PATH_BYTES_MAX];
+	struct stat info;
+
+	store_table_path(path, tree->config->directory, table->summary.number);
+	return lstat(path, &info) == 0 && info.st_nlink > 1;
+}
+
+uint64_t
+tree_measure_linked_bytes(struct tree *tree)
+{
+	size_t rounds =
+	    catalog_table_count(&tree->catalog) / LINK_CHECKS_PER_CALL + 1;
+	struct catalog_cursor cursor = {0};
+	struct table_file *table;
+	uint64_t bytes = 0;
+
+	tree->link_round = (tree->link_round + 1) % rounds;
+	for (size_t i = 0;
+	     (table = catalog_next(&tree->catalog, &cursor)) != NULL; i++) {
+		if (i % rounds == tree->link_round)
+			table->is_linked = has_second_link(tree, table);
+		if (table->is_linked)
+			bytes += table->summary.size_bytes;
+	}
+	return bytes;
 }

@@ -1,6 +1,8 @@
 /*
  * evaluate_private - the state of one command of a batch. evaluate.c iterates
- * the groups, step.c evaluates each command, and look_ahead.c prefetches.
+ * the groups, step.c evaluates each command, step_ownership.c checks its slot,
+ * and look_ahead.c prefetches. The code of each type of value works on the same
+ * state. Together they exceed the limit of a file.
  */
 #ifndef COMMON_ENGINE_APPLY_EVALUATE_PRIVATE_H
 #define COMMON_ENGINE_APPLY_EVALUATE_PRIVATE_H

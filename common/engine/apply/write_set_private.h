@@ -1,6 +1,10 @@
 /*
- * write_set_private - the state that write_set.c shares with open_head.c,
- * large_nodes.c, bucket_search.c, inline_value.c and held_value.c.
+ * write_set_private - the state that write_set.c shares with the modules that
+ * keep one kind of value in it: open_head.c (metadata of large collections),
+ * large_nodes.c (their buckets and nodes), inline_value.c (small collections)
+ * and held_value.c (values that outlast a batch). bucket_search.c finds written
+ * buckets, and write_limits.c bounds the writes. Together they exceed the limit
+ * of a file.
  *
  * Each key has one cell, with its current version. The list of writes has the
  * order and the sequences of all versions, and the values of the earlier ones

@@ -2,9 +2,9 @@ $(call library,common/engine/lsm/table,\
     block_cache.c block_codec.c block_cursor.c block_pack.c compression.c \
     deadline_steps.c point_index.c seek_index.c table_block.c table_builder.c \
     table_cold.c table_footer.c table_iterator.c table_lookup.c table_misses.c \
-    table_prefetch.c table_reader.c table_reader_block.c table_renumber.c \
-    table_salvage.c table_sample.c table_scrub.c table_section.c \
-    table_stream.c table_summary.c table_verify.c,\
+    table_reader.c table_renumber.c table_salvage.c table_sample.c \
+    table_scrub.c table_section.c table_stream.c table_summary.c \
+    table_verify.c,\
     common/os common/engine/lsm/record,\
     -llz4 -lzstd)
 $(call unit_tests,common/engine/lsm/table,\

@@ -1,7 +1,9 @@
 /*
- * table_reader_private - an open table, as its own parts see it: lookups
- * (table_reader), ordered walks (table_iterator), the proof that all of it is
- * sound (table_verify).
+ * table_reader_private - an open table, for the files that read it.
+ * table_reader.c opens it and finds blocks, table_lookup.c does point reads,
+ * table_cold.c those that must not wait for the disk, table_iterator.c
+ * iterates, table_sample.c draws random entries, and table_verify.c checks the
+ * whole file. Together they exceed the limit of a file.
  */
 #ifndef COMMON_ENGINE_LSM_TABLE_TABLE_READER_PRIVATE_H
 #define COMMON_ENGINE_LSM_TABLE_TABLE_READER_PRIVATE_H

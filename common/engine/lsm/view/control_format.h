@@ -67,7 +67,7 @@ struct control_block {
 	_Atomic uint64_t is_space_for_compaction;
 	_Atomic uint64_t shards_sequence; /* control_publish_shards() */
 	_Atomic uint64_t drain_reserve_bytes;
-	/* control_history.h */
+	/* For reads of earlier states: */
 	_Atomic uint64_t flushed_sequence;
 	struct control_time times[CONTROL_TIMES];
 };

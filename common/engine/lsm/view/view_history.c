@@ -5,7 +5,7 @@
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/engine/lsm/memtable/memtable_reader.h"
-#include "common/engine/lsm/view/control_history.h"
+#include "common/engine/lsm/view/control.h"
 #include "common/engine/lsm/view/view_private.h"
 #include "common/engine/lsm/view/view_reader_private.h"
 #include "common/os/bus_guard.h"

@@ -1,6 +1,9 @@
 /*
- * view_private - an open view, as its own parts see it: opening and sharing
- * (view), lookups (view_find), and its readers.
+ * view_private - an open view, for the files that walk its memtables and
+ * tables. view.c opens it and looks up keys, view_reader.c keeps it current,
+ * and view_scan.c iterates. The others each answer one query: view_changes.c,
+ * view_hidden.c, view_history.c, view_largest.c and view_sample.c. Together
+ * they exceed the limit of a file.
  */
 #ifndef COMMON_ENGINE_LSM_VIEW_VIEW_PRIVATE_H
 #define COMMON_ENGINE_LSM_VIEW_VIEW_PRIVATE_H

@@ -1,3 +1,9 @@
+/*
+ * A reader holds one open view and the sequence that it may see. A refresh
+ * loads the control block, and opens the current view only if its number has
+ * changed. Reads go to the view at that sequence. While a memtable recycles its
+ * space, the reader pins what it may still read.
+ */
 #include "common/engine/lsm/view/view_reader.h"
 
 #include <inttypes.h>
@@ -23,11 +29,11 @@
 #include "common/engine/lsm/view/view_reader_private.h"
 #include "common/engine/lsm/view/view_sample.h"
 #include "common/engine/lsm/view/view_scan.h"
+#include "common/engine/shard/slot_table.h"
 #include "common/os/bus_guard.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
-#include "common/engine/shard/slot_table.h"
 #include "common/store/store_layout.h"
 
 /* Views that may come and go while one refresh tries to open them. */
@@ -124,6 +130,22 @@ finish_refresh(struct view_reader *reader, struct error *err)
 	return LIKELY(reader->state.shards_sequence == reader->shards_sequence)
 	    ? STATUS_OK
 	    : load_slots(reader, err);
+}
+
+/*
+ * Pins `to_pin` at the last sequence that was loaded. Call before loading the
+ * next one, which is never lower.
+ */
+static void
+view_reader_hold_pin(struct view_reader *reader)
+{
+	reader->is_pin_used = true;
+	if (reader->pin.memtable != NULL)
+		return;
+	memtable_pin_take(
+	    &reader->pin, reader->to_pin, reader->state.published_sequence);
+	if (reader->on_pin != NULL)
+		reader->on_pin(reader->on_pin_context);
 }
 
 enum status
@@ -776,4 +798,32 @@ give_up(struct view_reader *reader, uint64_t number, struct error *err)
 	return error_set(err, STATUS_UNAVAILABLE,
 	    "shard %u: view %" PRIu64 ": %s", reader->shard, number,
 	    cause.text);
+}
+
+/* The pin that a reader's refreshes take on a recycling memtable */
+
+void
+view_reader_rest(struct view_reader *reader)
+{
+	memtable_pin_release(&reader->pin);
+}
+
+bool
+view_reader_advance_pin(struct view_reader *reader)
+{
+	if (reader->pin.memtable != NULL && reader->is_pin_used)
+		memtable_pin_advance(
+		    &reader->pin, reader->state.published_sequence);
+	else
+		view_reader_rest(reader);
+	reader->is_pin_used = false;
+	return reader->pin.memtable != NULL;
+}
+
+void
+view_reader_on_pin(
+    struct view_reader *reader, void (*on_pin)(void *context), void *context)
+{
+	reader->on_pin = on_pin;
+	reader->on_pin_context = context;
 }

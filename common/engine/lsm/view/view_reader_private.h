@@ -1,6 +1,8 @@
 /*
- * view_reader_private - the state of a reader, for view_reader.c,
- * view_reader_pin.c and view_history.c.
+ * view_reader_private - the state of a reader. view_reader.c keeps it current.
+ * view_history.c reads at earlier states, and view_changes.c compares the
+ * states of two readers. Those are separate modules with their own interfaces,
+ * which most users of a reader do not need.
  */
 #ifndef COMMON_ENGINE_LSM_VIEW_VIEW_READER_PRIVATE_H
 #define COMMON_ENGINE_LSM_VIEW_VIEW_READER_PRIVATE_H
@@ -37,11 +39,5 @@ struct view_reader {
 	uint64_t failed_number; /* 0: none */
 	uint64_t retry_ns;
 };
-
-/*
- * Pins `to_pin` at the last sequence that was loaded. Call before loading the
- * next one, which is never lower.
- */
-void view_reader_hold_pin(struct view_reader *reader);
 
 #endif
