@@ -1,4 +1,8 @@
-/* tls_private - a session, as the files of common/tls share it. */
+/*
+ * tls_private - a session, for the two modules that create one: tls.c with
+ * certificates, and tls_psk.c with a pre-shared key. Each way to authenticate
+ * has its own interface and its own users.
+ */
 #ifndef COMMON_TLS_TLS_PRIVATE_H
 #define COMMON_TLS_TLS_PRIVATE_H
 
