@@ -1,6 +1,5 @@
 $(call library,frontend/write_client,\
-    batch_numbers.c gather.c write_admission.c write_batch.c write_client.c \
-    write_share.c write_submit.c,\
+    gather.c write_batch.c write_client.c write_submit.c,\
     common/metrics common/ipc common/engine/shard,)
 $(call unit_tests,frontend/write_client,\
     test_batch_numbers test_gather test_write_batch test_write_submit,\

@@ -1,3 +1,10 @@
+/*
+ * Groups are added to the open batch at the end of a queue. work_run()
+ * registers the writer with the sink, and then sends the first batch, one at a
+ * time. The reply delivers a result to each group, and removes the batch. If
+ * the sink is lost the batch stays first, and is sent again under the same
+ * number. A deadline reports the groups that have waited too long.
+ */
 #include "frontend/write_client/write_client.h"
 
 #include <inttypes.h>
@@ -6,8 +13,8 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
-#include "common/base/mem.h"
 #include "common/base/limits.h"
+#include "common/base/mem.h"
 #include "common/ipc/ipc_client.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
@@ -20,6 +27,13 @@
 
 /* How long until a sink that refused is asked again. */
 #define HOLD_MS 20
+
+/* Applying such a batch takes less time than its commit. */
+#define SMALL_BATCH_BYTES 4096U
+
+/* The store applies a plain write in about twice this time. */
+#define NS_PER_WRITE 1000U
+#define SHARE_MAX 65536U
 
 static const char *const state_names[] = {
     "away", "idle", "joining", "sending", "holding"};
@@ -43,6 +57,159 @@ static void on_absence_overdue(void *context);
 static void on_deadline(void *context);
 static void work_run(void *context);
 static void on_hold_over(void *context);
+
+/* Batch numbers */
+
+uint64_t
+write_client_answered_sequence(const struct write_client *client)
+{
+	return client->answered_sequence;
+}
+
+bool
+write_client_has_answered(const struct write_client *client, uint32_t batch)
+{
+	const struct write_batch *first = TAILQ_FIRST(&client->queue);
+
+	if (first == NULL)
+		return true;
+	/*
+	 * The rest of a split batch has no number. Numbers wrap around, so only
+	 * those from the first queued batch to the next one are unanswered.
+	 */
+	return first->place != 0 &&
+	    batch - first->place > client->last_place + 1 - first->place;
+}
+
+uint32_t
+write_client_next(const struct write_client *client)
+{
+	const struct write_batch *last =
+	    TAILQ_LAST(&client->queue, write_queue);
+
+	return last != NULL && !last->is_closed ? last->place
+						: client->last_place + 1;
+}
+
+/* The time of a commit, and a connection's share that follows from it */
+
+/* Call when a message is sent. */
+static void
+client_note_sent(struct write_client *client, size_t size, uint64_t now_ns)
+{
+	client->small_sent_ns = size <= SMALL_BATCH_BYTES ? now_ns : 0;
+}
+
+/* The estimate rises slowly, since a batch may have waited for other work. */
+/* Call when the sink has replied to it. */
+static void
+client_note_reply(
+    struct write_client *client, enum status status, uint64_t now_ns)
+{
+	uint64_t took_ns = now_ns - client->small_sent_ns;
+
+	/* With any other status the batch waits on, or has timed out. */
+	client->decision_count += status == STATUS_OK ||
+	    status == STATUS_NO_SPACE || status == STATUS_CORRUPT ||
+	    status == STATUS_IO || status == STATUS_VERSION;
+	if (status != STATUS_OK || client->small_sent_ns == 0)
+		return;
+	client->commit_ns = client->commit_ns == 0
+	    ? took_ns
+	    : u64_min(took_ns, client->commit_ns + client->commit_ns / 32);
+}
+
+uint64_t
+write_client_commit_ns(const struct write_client *client)
+{
+	return client->commit_ns;
+}
+
+uint32_t
+write_client_share(const struct write_client *client)
+{
+	return (uint32_t)u64_max(WRITE_SHARE_MIN,
+	    u64_min(client->commit_ns / NS_PER_WRITE, SHARE_MAX));
+}
+
+/* How long writes may wait, whether a step is admitted, and what is owed */
+
+void
+write_client_set_limits(
+    struct write_client *client, size_t bytes_max, uint64_t wait_ms)
+{
+	client->options.bytes_max = bytes_max;
+	client->options.wait_ms = wait_ms;
+}
+
+void
+write_client_postpone(struct write_client *client, uint64_t most_ns)
+{
+	const struct write_batch *first = TAILQ_FIRST(&client->queue);
+
+	if (most_ns == 0 && client->postponed_ns != 0) {
+		client->postponed_ns = 0;
+		loop_defer(client->loop, &client->work);
+	} else if (most_ns > 0 && first != NULL && !first->is_closed &&
+	    first->place != client->postponed_place) {
+		client->postponed_place = first->place;
+		client->postponed_ns =
+		    clock_monotonic_ns(&clock_system) + most_ns;
+	}
+}
+
+size_t
+write_client_waiting_bytes(const struct write_client *client)
+{
+	return client->waiting_bytes;
+}
+
+void
+write_client_await_room(struct write_client *client)
+{
+	client->lacks_room = true;
+}
+
+/* Returns true if a batch of this client, not of its sibling, is unreported. */
+static bool
+client_owes_results(const struct write_client *client)
+{
+	struct write_batch *batch;
+
+	TAILQ_FOREACH(batch, &client->queue, link) {
+		if (!batch->is_reported)
+			return true;
+	}
+	return false;
+}
+
+bool
+write_client_is_idle(const struct write_client *client)
+{
+	return !client_owes_results(client) &&
+	    (client->sibling == NULL || !client_owes_results(client->sibling));
+}
+
+bool
+write_client_is_pending(const struct write_client *client, uint64_t *progress)
+{
+	*progress = client->decision_count;
+	return !TAILQ_EMPTY(&client->queue);
+}
+
+bool
+write_client_admit_step(struct write_client *client)
+{
+	if (write_client_has_room(client))
+		return true;
+	if (client->has_extra_step ||
+	    client->waiting_bytes >= client->options.bytes_max)
+		return false;
+	client->has_extra_step = true;
+	return true;
+}
+
+/* Gathering, sending and answering batches */
 
 static void
 client_move(struct write_client *client, enum client_state to)

@@ -1,7 +1,7 @@
 /*
- * write_client_state - the states and the fields of a write client.
- *
- * Private to frontend/write_client.
+ * write_client_state - the states and the fields of a write client, for
+ * write_client.c. They are in a header because test_batch_numbers sets the
+ * counters of a client, which would otherwise take 2^32 batches to wrap.
  */
 #ifndef FRONTEND_WRITE_CLIENT_WRITE_CLIENT_STATE_H
 #define FRONTEND_WRITE_CLIENT_WRITE_CLIENT_STATE_H
@@ -67,14 +67,5 @@ struct write_client {
 	bool has_lost_sink; /* at any time */
 	struct error refusal; /* why it holds; OK after an answer */
 };
-
-/* Returns true if a batch of this client, not of its sibling, is unreported. */
-bool client_owes_results(const struct write_client *client);
-
-/* Call when a message is sent, and when the sink has replied to it. */
-void
-client_note_sent(struct write_client *client, size_t size, uint64_t now_ns);
-void client_note_reply(
-    struct write_client *client, enum status status, uint64_t now_ns);
 
 #endif

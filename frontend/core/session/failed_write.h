@@ -1,7 +1,7 @@
 /*
  * failed_write - what a session does when its oldest write has an error.
  *
- * For session_results.c.
+ * For session_requests.c.
  */
 #ifndef FRONTEND_CORE_SESSION_FAILED_WRITE_H
 #define FRONTEND_CORE_SESSION_FAILED_WRITE_H

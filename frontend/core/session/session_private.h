@@ -1,6 +1,9 @@
 /*
- * session_private - how a session goes from state to state: for session.c,
- * session_accept.c and the files that handle requests and results.
+ * session_private - how a session goes from state to state. session.c creates
+ * and closes it, session_requests.c runs its requests, queued_reads.c the reads
+ * between its writes, session_turns.c makes it yield, session_stop.c closes it
+ * in a shutdown, and session_handover.c passes it on. Together they exceed the
+ * limit of a file.
  */
 #ifndef FRONTEND_CORE_SESSION_SESSION_PRIVATE_H
 #define FRONTEND_CORE_SESSION_SESSION_PRIVATE_H
@@ -10,9 +13,6 @@
 #include "common/net/stream_read_ahead.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/session/trace.h"
-
-/* Memory kept for the replies that are built while writes are pending. */
-#define ASIDE_BYTES_KEPT 4096
 
 /* To which state each may go. */
 extern const bool session_moves[5][5];
@@ -121,18 +121,6 @@ session_queue_busy(struct session *session)
 	TAILQ_INSERT_TAIL(&front->busy, session, busy_link);
 	if (!loop_timer_is_running(front->busy_timer))
 		loop_timer_start(front->busy_timer, 0);
-}
-
-/* Where the reply to the next request goes: aside while results are due. */
-static inline struct buffer *
-session_output(struct session *session)
-{
-	struct front *front = session->front;
-
-	if (LIKELY(session->writes.count == 0 && session->stream != NULL))
-		return stream_output(session->stream);
-	buffer_clear(&front->aside, ASIDE_BYTES_KEPT);
-	return &front->aside;
 }
 
 /* A connection that has sent nothing, as in a pool, counts as Redis's. */

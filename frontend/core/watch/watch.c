@@ -1,31 +1,42 @@
+/*
+ * All watchers of a worker share one open feed, and each has its own reader in
+ * it. When the feed has changes, the waiting watchers are scheduled, and a
+ * timer calls their owners, each once in a round. An owner then pulls events
+ * with watcher_next(), which skips the changes that the watcher did not ask
+ * for. A reader that the feed has left behind reports a gap. Periodic work
+ * opens the feed again after it was lost.
+ */
 #include "frontend/core/watch/watch.h"
 
 #include <inttypes.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <sys/queue.h>
 
 #include "common/base/buffer.h"
+#include "common/base/limits.h"
 #include "common/base/mem.h"
 #include "common/codec/integer.h"
 #include "common/engine/command/key_space.h"
 #include "common/engine/command/sequence_jump.h"
 #include "common/engine/feed/feed_reader.h"
-#include "common/loop/loop.h"
 #include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/reader/key_reader.h"
+#include "common/engine/reader/tcp_reader.h"
+#include "common/engine/reader/value_view.h"
+#include "common/engine/shard/slot.h"
+#include "common/engine/shard/slot_table.h"
+#include "common/handover/state_coder.h"
+#include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
 #include "common/os/path.h"
-#include "common/worker/settings.h"
 #include "common/protocols/access/rights.h"
-#include "frontend/core/store/cold_reads.h"
-#include "common/engine/reader/value_view.h"
-#include "common/engine/reader/tcp_reader.h"
-#include "frontend/core/watch/feed_waiter.h"
-#include "frontend/core/watch/watch_private.h"
-#include "frontend/core/watch/watch_scope.h"
-#include "frontend/core/worker/front.h"
-#include "common/engine/reader/key_reader.h"
-#include "frontend/core/store/reads.h"
+#include "common/worker/settings.h"
 #include "frontend/core/session/session.h"
+#include "frontend/core/store/cold_reads.h"
+#include "frontend/core/store/reads.h"
+#include "frontend/core/watch/feed_waiter.h"
+#include "frontend/core/worker/front.h"
 
 /* Interval for querying the cluster, and for checking for a new feed. */
 #define TICK_MS 500
@@ -40,6 +51,45 @@
 #define STEPS_MAX 4096
 
 #define VALUE_BYTES_KEPT 4096
+
+/* The next step that a watcher waits for. */
+enum turn {
+	TURN_OWNER, /* its owner to call watcher_next() */
+	TURN_FEED, /* new changes, which call on_event */
+	TURN_NEXT, /* on_event in the next loop iteration */
+	TURN_COUNT,
+};
+
+struct watcher {
+	struct watch *watch;
+	struct session *session; /* NULL: internal, for all changes */
+	void (*on_event)(void *context);
+	void *context;
+	uint8_t database;
+	int slot; /* of its keys: watch_scope_slot() */
+	bool is_everywhere;
+	bool keys_only;
+	bool has_system_keys;
+	struct buffer prefix;
+	struct buffer end; /* upper bound of its keys; empty: none */
+	struct feed_reader *reader; /* NULL: to be opened at `place` */
+	bool has_place;
+	bool lacks_history; /* `place` is in this node's store */
+	struct watch_cursor place; /* after the last group consumed */
+	uint64_t question; /* the read barrier that covers `place` */
+	uint64_t told_ms;
+	uint64_t reported_sequence; /* of the last cursor sent */
+	bool is_in_group;
+	bool owes_place; /* after the group's sent events */
+	bool is_denied;
+	struct type_filter types; /* of its user, at the last check */
+	bool has_change; /* taken from the feed, and not yet passed */
+	struct change change;
+	struct cold_wait cold;
+	enum turn turn;
+	uint64_t round; /* in which it entered `turn` */
+	TAILQ_ENTRY(watcher) link;
+};
 
 TAILQ_HEAD(watcher_list, watcher);
 
@@ -61,6 +111,25 @@ struct watch {
 	uint64_t asked; /* read barriers requested */
 	uint64_t answered; /* the last one granted */
 };
+
+/* Returns the slot of the watched keys, as in slot.h. */
+static inline int
+watch_scope_slot(const struct watcher_options *options)
+{
+	if (options->is_local)
+		return SLOT_LOCAL;
+	return options->is_everywhere
+	    ? SLOT_EVERY
+	    : slot_of_prefix(options->database, options->prefix);
+}
+
+/* `table` is NULL for a store that is not a shard. */
+static inline bool
+watch_scope_is_served(const struct slot_table *table, int slot)
+{
+	return table == NULL || table->is_whole ||
+	    (slot < 0 ? slot != SLOT_EVERY : slot_table_serves(table, slot));
+}
 
 /* Scheduling */
 
@@ -750,4 +819,60 @@ watcher_close(struct watcher *watcher)
 	buffer_deinit(&watcher->prefix);
 	buffer_deinit(&watcher->end);
 	mem_free(watcher);
+}
+
+/*
+ * Not passed, of struct watcher:
+ *   from the options  watch session on_event context slot end
+ *                     has_system_keys
+ *   set again when the successor opens the feed at the cursor
+ *                     reader question told_ms reported_sequence is_in_group
+ *                     owes_place types has_change change cold turn round link
+ */
+
+/* Decoding sets the options that select the changes. */
+static void
+code_options(struct watcher_options *options, unsigned databases,
+    struct state_coder *coder)
+{
+	STATE_NUMBER(coder, options->database, UINT8_MAX);
+	(void)state_require(coder,
+	    options->database < databases ||
+		options->database == SYSTEM_DATABASE);
+	options->is_everywhere = state_flag(coder, options->is_everywhere);
+	options->is_local = state_flag(coder, options->is_local);
+	options->keys_only = state_flag(coder, options->keys_only);
+	options->prefix = state_bytes(coder, options->prefix, KEY_BYTES_MAX);
+}
+
+struct watcher *
+watcher_code(struct watcher *watcher, struct session *session,
+    const struct watcher_options *callbacks, struct state_coder *coder)
+{
+	const struct front *front =
+	    session != NULL ? session->front : callbacks->front;
+	struct watcher_options options = *callbacks;
+
+	if (watcher != NULL) {
+		options.database = watcher->database;
+		options.is_everywhere = watcher->is_everywhere;
+		options.is_local = watcher->slot == SLOT_LOCAL;
+		options.keys_only = watcher->keys_only;
+		options.prefix = buffer_slice(&watcher->prefix);
+	}
+	code_options(&options, front->limits.databases, coder);
+	if (watcher == NULL)
+		watcher = watcher_create(session, &options);
+	watcher->has_place = state_flag(coder, watcher->has_place);
+	watcher->lacks_history = state_flag(coder, watcher->lacks_history);
+	STATE_NUMBER(coder, watcher->place.history, UINT64_MAX);
+	STATE_NUMBER(coder, watcher->place.sequence, UINT64_MAX);
+	watcher->is_denied = state_flag(coder, watcher->is_denied);
+	return watcher;
+}
+
+bool
+watcher_is_in_group(const struct watcher *watcher)
+{
+	return watcher != NULL && watcher->is_in_group && !watcher->is_denied;
 }

@@ -1,3 +1,10 @@
+/*
+ * A request passes through phases: the head, then a body of known size or in
+ * chunks, and done. The callbacks of http_parser record where the target and
+ * the fields of interest lie in the input. If the input ends before the request
+ * does, the head is copied, since the caller consumes that input. After a
+ * refusal the assembler is broken and takes no more input.
+ */
 #include "frontend/http/message/http_assembler.h"
 
 #include <http_parser.h>
@@ -11,7 +18,7 @@
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/net/spool_file.h"
-#include "frontend/http/message/http_assembler_private.h"
+#include "frontend/http/message/http_chunks.h"
 #include "frontend/http/message/http_hosts.h"
 #include "frontend/http/message/http_target.h"
 
@@ -20,6 +27,53 @@
 
 /* What chunks bring in until the next look at their bytes. */
 #define CHUNKS_AHEAD_BYTES (1u << 20)
+
+/*
+ *   HEAD -> SIZED or CHUNKED -> DONE -> HEAD -> ...
+ *     \________________________/
+ *
+ * Any phase can change to BROKEN, which is final.
+ */
+enum phase {
+	PHASE_HEAD,
+	PHASE_SIZED,
+	PHASE_CHUNKED,
+	PHASE_DONE,
+	PHASE_BROKEN,
+};
+
+struct span {
+	size_t start; /* from the start of the request */
+	size_t size;
+};
+
+struct http_assembler {
+	const struct http_limits *limits; /* borrowed */
+	enum phase phase;
+	http_parser parser;
+	const uint8_t *base; /* what the parser reads: the request's start */
+	size_t parsed_bytes; /* of the head */
+	struct buffer head; /* the head, unless it is in the input */
+	struct buffer body; /* the body, unless it is in the input */
+	struct spool_buffer *spooled_body; /* in place of `body`; or NULL */
+	struct http_chunks chunks;
+	uint64_t body_left; /* SIZED */
+	uint64_t body_bytes; /* that came */
+	uint64_t body_bytes_max;
+	bool is_skipping; /* the body is of no use */
+	bool is_refused; /* the problem is the answer */
+	bool awaits_continue;
+	/* Fields of the head, while it is parsed. */
+	struct span target;
+	struct span name;
+	struct span value;
+	bool has_value;
+	unsigned field_count;
+	unsigned seen; /* bit set of enum http_field */
+	struct span fields[HTTP_FIELD_COUNT];
+	struct http_request request;
+	struct http_problem problem;
+};
 
 static int on_url(http_parser *parser, const char *at, size_t size);
 static int on_name(http_parser *parser, const char *at, size_t size);
@@ -32,6 +86,21 @@ static const http_parser_settings callbacks = {
     .on_header_value = on_value,
     .on_headers_complete = on_head_end,
 };
+
+static inline struct slice
+body_of(const struct http_assembler *assembler)
+{
+	return assembler->spooled_body != NULL
+	    ? spool_buffer_slice(assembler->spooled_body)
+	    : buffer_slice(&assembler->body);
+}
+
+static inline bool
+is_in_body(const struct http_assembler *assembler)
+{
+	return assembler->phase == PHASE_SIZED ||
+	    assembler->phase == PHASE_CHUNKED;
+}
 
 struct http_assembler *
 http_assembler_create(const struct http_limits *limits)
@@ -706,7 +775,8 @@ http_assembler_next(
 	return assembled;
 }
 
-void
+/* Takes `body`, which has `body_bytes`, or drops it if that is too much. */
+static void
 http_assembler_replace_body(
     struct http_assembler *assembler, struct spool_buffer *body)
 {
@@ -717,4 +787,60 @@ http_assembler_replace_body(
 		body_refuse(assembler);
 	else if (assembler->is_skipping)
 		body_clear(assembler);
+}
+
+/* Carrying an incomplete request to another assembler */
+
+bool
+http_assembler_can_replay(const struct http_assembler *assembler)
+{
+	if (assembler->phase == PHASE_DONE || assembler->phase == PHASE_HEAD)
+		return true;
+	return !assembler->is_skipping &&
+	    (assembler->phase == PHASE_SIZED ||
+		(assembler->phase == PHASE_CHUNKED &&
+		    http_chunks_can_replay(&assembler->chunks)));
+}
+
+void
+http_assembler_replay(
+    const struct http_assembler *assembler, struct buffer *out)
+{
+	struct slice body = body_of(assembler);
+
+	if (assembler->phase == PHASE_DONE)
+		return;
+	/* One byte stands for a spooled body, since no chunk can be empty. */
+	if (http_assembler_spooled_body(assembler) != NULL)
+		body.size = 1;
+	buffer_append_slice(out, buffer_slice(&assembler->head));
+	if (assembler->phase == PHASE_CHUNKED)
+		http_chunks_replay(&assembler->chunks, body, out);
+	else if (assembler->phase == PHASE_SIZED)
+		buffer_append_slice(out, body);
+}
+
+struct spool_buffer *
+http_assembler_spooled_body(const struct http_assembler *assembler)
+{
+	return is_in_body(assembler) &&
+		spool_buffer_size(assembler->spooled_body) > 0
+	    ? assembler->spooled_body
+	    : NULL;
+}
+
+bool
+http_assembler_adopt_body(
+    struct http_assembler *assembler, struct spool_buffer *body)
+{
+	uint64_t added = spool_buffer_size(body) - 1;
+
+	if (!is_in_body(assembler) || assembler->body_bytes != 1 ||
+	    (assembler->phase == PHASE_SIZED && added >= assembler->body_left))
+		return false;
+	if (assembler->phase == PHASE_SIZED)
+		assembler->body_left -= added;
+	assembler->body_bytes += added;
+	http_assembler_replace_body(assembler, body);
+	return true;
 }

@@ -1,27 +1,37 @@
-/* Pops elements for blocked clients. */
+/*
+ * Pops elements for blocked clients. serve() counts the elements of a key that
+ * may be ready, less those of the pops in flight, and sends the writes of that
+ * many clients from the front of its queue. The result of a pop either answers
+ * its client, or leaves it waiting because another pop came first.
+ */
 #include "common/base/check.h"
+#include "common/codec/integer.h"
 #include "common/engine/command/batch.h"
+#include "common/engine/command/reply.h"
 #include "common/engine/lsm/view/view_reader.h"
-#include "common/net/stream.h"
+#include "common/engine/reader/tcp_reader.h"
+#include "common/engine/reader/value_view.h"
 #include "common/engine/types/elements.h"
 #include "common/engine/types/ordered_change.h"
+#include "common/net/stream.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/core/session/commits.h"
-#include "common/engine/reader/value_view.h"
-#include "common/engine/reader/tcp_reader.h"
-#include "frontend/core/worker/front.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_reads.h"
 #include "frontend/core/session/session_settling.h"
-#include "frontend/core/session/write_quota.h"
+#include "frontend/core/session/session_stop.h"
 #include "frontend/core/session/trace.h"
-#include "frontend/redis/commands/streams/resp_streams.h"
-#include "common/protocols/resp/resp_writer.h"
-#include "frontend/redis/server/resp_state.h"
+#include "frontend/core/session/write_quota.h"
+#include "frontend/core/worker/front.h"
 #include "frontend/redis/blocking/pop_size.h"
 #include "frontend/redis/blocking/waiter_claims.h"
 #include "frontend/redis/blocking/waiters_private.h"
 #include "frontend/redis/blocking/wakeup_barrier.h"
+#include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/streams/delivery_budget.h"
+#include "frontend/redis/commands/streams/resp_streams.h"
+#include "frontend/redis/server/resp_state.h"
+#include "frontend/write_client/write_client.h"
 #include "frontend/write_client/write_submit.h"
 
 /*
@@ -41,7 +51,15 @@
 /* A client may stay blocked for hours, so it keeps at most a page. */
 #define REPLY_KEPT_BYTES 4096u
 
-void
+enum judgement {
+	TAKES_SOME,
+	TAKES_NOTHING,
+	MEETS_OTHERS, /* a source key has the wrong type */
+	FAILS,
+};
+
+/* Queues all keys of the client to be checked. */
+static void
 waiter_note_keys(struct waiter *waiter)
 {
 	for (uint32_t i = 0; i < waiter->place_count; i++)
@@ -49,7 +67,8 @@ waiter_note_keys(struct waiter *waiter)
 	waiters_run_soon(waiter->waiters);
 }
 
-void
+/* Schedules waiters_run() after a pop could not be sent or applied. */
+static void
 waiters_retry_later(struct waiters *waiters)
 {
 	if (!loop_timer_is_running(waiters->retry))
@@ -102,7 +121,8 @@ waiters_key_is_ready(struct waiters *waiters, const struct wait_key *key)
 		key->is_stalled);
 }
 
-struct wait_key *
+/* Returns the destination of a BLMOVE if clients are blocked on it, or NULL. */
+static struct wait_key *
 waiter_find_chained_key(const struct waiter *waiter)
 {
 	const struct wait_key *destination = waiter->destination.key;
@@ -171,7 +191,8 @@ is_prepared(struct waiter *waiter, struct batch_builder *batch,
 	return false;
 }
 
-void
+/* Releases the memory reserved for a large reply that will not be sent. */
+static void
 waiter_release_reply(struct waiter *waiter)
 {
 	if (waiter->reply_bytes > 0)
@@ -500,7 +521,8 @@ waiters_on_commit(
 		wakeup_barrier_arm(resp_state(writer));
 }
 
-void
+/* Nothing was available, so the client now really blocks. */
+static void
 waiter_block(struct waiter *waiter)
 {
 	if (!waiter->has_waited)
@@ -722,4 +744,152 @@ waiters_run(void *context)
 	 */
 	run_waiters(waiters);
 	wakeup_barrier_release(waiters, has_chained);
+}
+
+/* The result of a pop */
+
+/* Classifies the result of a pop, and sets *taken to the popped elements. */
+static enum judgement
+judge(const struct waiter *waiter, const struct write_result *result,
+    struct slice *taken)
+{
+	struct reply_cursor cursor = result->commands;
+	struct reply_command command;
+
+	switch (result->group.result) {
+	case GROUP_APPLIED:
+		while (reply_cursor_next_command(&cursor, &command))
+			if (command.old.size > 0) {
+				*taken = command.old;
+				return TAKES_SOME;
+			}
+		return TAKES_NOTHING;
+	case GROUP_REFUSED:
+		/* The source of a BLMOVE was empty. */
+		return result->group.reason == ELEMENTS_ABSENT ? TAKES_NOTHING
+							       : FAILS;
+	case GROUP_WRONG_TYPE:
+		/*
+		 * A wrong type of BLMOVE's destination, or of a consumer's
+		 * stream, ends the wait, as in Redis.
+		 */
+		return !waiter->is_consumer &&
+			result->group.failed < waiter->place_count
+		    ? MEETS_OTHERS
+		    : FAILS;
+	default:
+		return FAILS;
+	}
+}
+
+/* Records the popped elements, so that the pop can be undone. */
+static void
+keep(struct waiter *waiter, const struct reply_group *group, struct slice taken)
+{
+	/* After CLIENT REPLY OFF, a reply that is not sent is no loss. */
+	if (resp_session_mutes(&waiter->resp->client))
+		return;
+	if (waiter->pending.form == PENDING_MOVED) {
+		/* A rotation within one list is a single command. */
+		if (waiter->command_count > 1)
+			waiter->moved = group->sequence + 1;
+		return;
+	}
+	/* A copy of a BLMPOP of 60 MB could exhaust the worker's memory. */
+	waiter->borrows_taken = taken.size > VALUE_BYTES_MAX;
+	if (!waiter->borrows_taken)
+		taken = arena_dup(&waiter->memory, taken);
+	CHECK(varint_sized_take(&taken, &waiter->taken_from));
+	waiter->taken = value_result_elements(taken);
+	CHECK(waiter->taken.count > 0);
+}
+
+/* Keeps the client blocked, unless its wait ended during the pop. */
+static void
+go_on(struct waiter *waiter)
+{
+	struct session *session = waiter->resp->session;
+
+	if (waiter->end != WAITER_STAYS) {
+		waiter_answer_nothing(waiter);
+		return;
+	}
+	waiter_release_reply(waiter);
+	session->is_parked = true;
+	/* A stopping worker passed over this client while its pop was sent. */
+	if (session->front->stage >= FRONT_ENDS_IDLE &&
+	    !session_stop_spares(session))
+		stream_close(session->stream);
+	waiter_note_keys(waiter);
+}
+
+/* Returns true if the failure is transient, so that a retry may succeed. */
+static bool
+is_passing(enum status status)
+{
+	return status == STATUS_UNAVAILABLE || status == STATUS_TIMEOUT ||
+	    status == STATUS_BUSY || status == STATUS_LIMITED ||
+	    status == STATUS_NOT_LEADER || status == STATUS_NO_SPACE;
+}
+
+/* A pop has completed. After a BLMOVE, its destination may be ready. */
+static void
+count_result(struct waiter *waiter)
+{
+	struct waiters *waiters = waiter->waiters;
+	struct wait_key *chained = waiter_find_chained_key(waiter);
+
+	waiter->aimed->key->sent--;
+	waiters->completed++;
+	if (chained != NULL) {
+		wait_table_note(&waiters->table, chained);
+		waiters->has_chained = true;
+	}
+	waiters_run_soon(waiters);
+}
+
+void
+waiter_on_result(struct write_waiter *write, const struct write_result *result)
+{
+	struct waiter *waiter = (struct waiter *)write;
+	struct reply_cursor cursor = result->commands;
+	enum judgement judgement = FAILS;
+	struct slice taken;
+	struct error err;
+
+	count_result(waiter);
+	waiter->state = WAITER_WAITS;
+	if (result->outcome == WRITE_EVALUATED)
+		judgement = judge(waiter, result, &taken);
+	if (judgement == TAKES_NOTHING || judgement == MEETS_OTHERS) {
+		waiter->may_have_wrong_type |= judgement == MEETS_OTHERS;
+		/* Another worker was faster, which may call for a claim. */
+		waiter->aimed->key->has_news = true;
+		/* A new client that saw an element has not blocked yet. */
+		if (waiter->end == WAITER_STAYS)
+			waiter_block(waiter);
+		go_on(waiter);
+		return;
+	}
+	/* A blocked client outlasts an election or a short disk. */
+	if (result->outcome == WRITE_NOT_APPLIED &&
+	    is_passing(result->status)) {
+		waiters_retry_later(waiter->waiters);
+		go_on(waiter);
+		return;
+	}
+	/* A delivery stays pending in its group, so it needs no undo. */
+	if (judgement == TAKES_SOME && !waiter->is_consumer)
+		keep(waiter, &result->group, taken);
+	/* There may be more, for others. */
+	wait_table_note(&waiter->waiters->table, waiter->aimed->key);
+	if (result->outcome == WRITE_EVALUATED) {
+		resp_pending_reply(
+		    &waiter->pending, &result->group, &cursor, &waiter->reply);
+	} else {
+		error_set(&err, result->status, "%s", result->reason);
+		resp_pending_fail(
+		    &err, result->outcome == WRITE_UNKNOWN, &waiter->reply);
+	}
+	waiter_answer(waiter);
 }

@@ -1,3 +1,10 @@
+/*
+ * A blocked client is a waiter, with a copy of its command and a place in the
+ * queue of each of its keys. While there are waiters, the worker follows the
+ * change feed, and also polls in case the feed misses a change. A key that may
+ * be ready is noted for waiter_takes.c, which pops its elements. A waiter ends
+ * with that reply, at its timeout, or when it is unblocked or disconnects.
+ */
 #include "frontend/redis/blocking/waiters.h"
 
 #include <inttypes.h>
@@ -8,24 +15,25 @@
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/engine/command/batch.h"
+#include "common/engine/types/ordered_change.h"
+#include "common/handover/state_coder.h"
 #include "common/net/stream.h"
 #include "common/os/random.h"
-#include "common/engine/types/ordered_change.h"
-#include "frontend/core/worker/front.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/session_settling.h"
 #include "frontend/core/watch/watch.h"
-#include "frontend/redis/commands/connection/resp_access.h"
-#include "frontend/redis/commands/streams/resp_streams.h"
-#include "common/protocols/resp/resp_writer.h"
-#include "frontend/redis/server/client_memory.h"
-#include "frontend/redis/server/resp_state.h"
+#include "frontend/core/worker/front.h"
 #include "frontend/redis/blocking/returns.h"
 #include "frontend/redis/blocking/wait_turns.h"
 #include "frontend/redis/blocking/waiters_private.h"
 #include "frontend/redis/blocking/wakeup_barrier.h"
+#include "frontend/redis/commands/connection/resp_access.h"
+#include "frontend/redis/commands/streams/resp_streams.h"
+#include "frontend/redis/server/client_memory.h"
+#include "frontend/redis/server/resp_state.h"
 #include "frontend/write_client/write_client.h"
 
 #define STREAM_ID_TEXT_BYTES 42
@@ -37,6 +45,134 @@
 
 /* Memory charged for a blocked command, in addition to its keys. */
 #define WAITER_BYTES 2048u
+
+/* Changes handled in one loop iteration, so that other work is not starved. */
+#define CHANGES_MAX 512u
+
+/*
+ * Keys are polled every POLL_MS until the change feed is live, and then every
+ * POLL_LIVE_MS as a safety net.
+ */
+#define POLL_MS 5u
+#define POLL_LIVE_MS 1000u
+
+/* Workers spread their reactions to one change over this time. */
+#define SPREAD_NS 4000000u
+
+/* How long the feed stays open after the last client was unblocked. */
+#define FOLLOW_MS 60000u
+
+/* Detecting when the keys of blocked clients may have become ready */
+
+static void
+hear(struct waiters *waiters, const struct watch_event *event)
+{
+	uint64_t now_ms = loop_now_ms(waiters->front->loop);
+	const struct change *change = &event->change;
+	struct wait_key *key;
+
+	if (event->kind != WATCH_CHANGE) {
+		wait_table_note_all(&waiters->table);
+		return;
+	}
+	if (change->kind == CHANGE_DELETE_RANGE) {
+		wait_table_note_all(&waiters->table);
+		return;
+	}
+	key = wait_table_find(&waiters->table, change->database, change->key);
+	/* The loss of a stream ends the wait of its consumers. */
+	if (key == NULL ||
+	    (!wait_key_has_consumers(key) &&
+		(change->kind != CHANGE_PUT ||
+		    !value_type_is_collection(change->type))))
+		return;
+	key->has_news = true;
+	wait_table_note(&waiters->table, key);
+	waiters->is_claiming |= key->will_leave ||
+	    now_ms - key->claimed_ms < WAIT_CLAIM_MS ||
+	    key->claimed_ms > TAILQ_FIRST(&key->places)->waiter->since_ms;
+}
+
+/*
+ * Schedules a check of the changed keys. If other workers may wait for them
+ * too, each adds a random delay: the first pops all, and the others need not
+ * try.
+ */
+static void
+look_soon(struct waiters *waiters)
+{
+	const struct front *front = waiters->front;
+
+	if ((front->reads == NULL && front->share == NULL) ||
+	    waiters->is_claiming)
+		waiters_run_soon(waiters);
+	else if (!loop_timer_is_running(waiters->later))
+		loop_timer_start_ns(
+		    waiters->later, rng_below(&waiters->rng, SPREAD_NS));
+	waiters->is_claiming = false;
+}
+
+static void
+waiters_on_key_ready(void *context)
+{
+	struct waiters *waiters = context;
+	struct watch_event event;
+	unsigned i = 0;
+
+	while (i++ < CHANGES_MAX && watcher_next(waiters->watcher, &event))
+		hear(waiters, &event);
+	if (i > CHANGES_MAX)
+		loop_timer_start(waiters->news, 0);
+	look_soon(waiters);
+}
+
+/* Returns true if the change feed is known to be live. */
+static bool
+is_live(const struct waiters *waiters)
+{
+	struct watch_cursor ignored;
+
+	return watcher_place(waiters->watcher, &ignored);
+}
+
+static void
+waiters_on_poll(void *context)
+{
+	struct waiters *waiters = context;
+	uint64_t now_ms = loop_now_ms(waiters->front->loop);
+
+	if (waiters->waiting == 0 && now_ms - waiters->used_ms > FOLLOW_MS) {
+		waiters->front->on_commit = NULL;
+		watcher_close(waiters->watcher);
+		waiters->watcher = NULL;
+		loop_timer_stop(waiters->news);
+		return;
+	}
+	wait_table_note_all(&waiters->table);
+	waiters_run_soon(waiters);
+	loop_timer_start(
+	    waiters->poll, is_live(waiters) ? POLL_LIVE_MS : POLL_MS);
+}
+
+/* Starts following the feed when the first client blocks. */
+static void
+waiters_follow(struct waiters *waiters)
+{
+	const struct watcher_options options = {
+	    .front = waiters->front,
+	    .on_event = waiters_on_key_ready,
+	    .context = waiters,
+	};
+
+	if (waiters->watcher != NULL)
+		return;
+	waiters->watcher = watcher_create(NULL, &options);
+	waiters->front->on_commit = waiters_on_commit;
+	waiters->front->follower = waiters;
+	loop_timer_start(waiters->poll, POLL_MS);
+}
+
+/* Freeing a waiter */
 
 static void
 uncharge(struct waiter *waiter)
@@ -606,4 +742,67 @@ waiters_close(struct waiters *waiters)
 	wait_table_deinit(&waiters->table);
 	wait_table_deinit(&waiters->destinations);
 	mem_free(waiters);
+}
+
+/* Passing a blocked command to the successor, which runs it again */
+
+void
+waiters_report(const struct resp *resp, struct session_progress *out)
+{
+	const struct waiter *waiter = resp->waiter;
+
+	/* A command from the previous handover has to block here first. */
+	if (session_is_replaying(resp->session))
+		out->is_in_request = out->is_blocked = true;
+	if (waiter == NULL)
+		return;
+	out->is_blocked = true;
+	out->is_parked = waiter->has_waited && waiter->state == WAITER_WAITS &&
+	    waiter->end == WAITER_STAYS;
+	out->blocked_order = waiter->order;
+}
+
+/* The arguments of an XREAD have the ID that its $ stood for. */
+static void
+write_request(const struct resp_call *call, struct buffer *out)
+{
+	resp_write_array(out, call->count);
+	for (uint32_t i = 0; i < call->count; i++)
+		resp_write_bulk(out, call->arguments[i]);
+}
+
+static bool
+is_reply_muted(const struct session *session)
+{
+	const struct pending_writes *writes = &session->writes;
+	struct resp_pending pending;
+
+	memcpy(&pending, writes->items[writes->first].note, sizeof(pending));
+	return pending.is_muted;
+}
+
+void
+waiters_code(struct resp *resp, struct state_coder *coder)
+{
+	const struct waiter *waiter = resp->waiter;
+	struct buffer text = {0};
+	struct slice request;
+	bool is_muted;
+
+	if (!state_flag(coder, waiter != NULL))
+		return;
+	if (waiter != NULL)
+		write_request(&waiter->call, &text);
+	request = state_bytes(coder, buffer_slice(&text), SIZE_MAX);
+	resp->blocked_ms =
+	    state_past(coder, waiter != NULL ? waiter->since_ms : 0);
+	is_muted =
+	    state_flag(coder, waiter != NULL && is_reply_muted(resp->session));
+	buffer_deinit(&text);
+	if (!state_require(coder, resp->client.transaction == NULL))
+		return;
+	session_replay(resp->session, request);
+	/* The command has already used up a CLIENT REPLY SKIP. */
+	if (is_muted && resp->client.muting == RESP_SPEAKS)
+		resp->client.muting = RESP_SKIPS;
 }

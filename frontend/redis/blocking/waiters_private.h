@@ -1,9 +1,9 @@
 /*
- * waiters_private - shared by the files that implement waiters.h, and private
- * to them.
- *
- * waiters.c has the blocked clients and their replies, waiter_takes.c pops
- * elements for them, and waiter_news.c detects keys that may be ready.
+ * waiters_private - the blocked clients of a worker. waiters.c blocks and
+ * answers them, waiter_takes.c pops elements for them, waiter_groups.c serves
+ * XREADGROUP, waiter_claims.c keeps the order among workers, and
+ * wakeup_barrier.c serves them before a writer's next command. Together they
+ * exceed the limit of a file.
  */
 #ifndef FRONTEND_REDIS_BLOCKING_WAITERS_PRIVATE_H
 #define FRONTEND_REDIS_BLOCKING_WAITERS_PRIVATE_H
@@ -211,31 +211,9 @@ void waiters_on_commit(
 /* Returns true if the key has a value that was not served, or is being now. */
 bool waiters_key_is_ready(struct waiters *waiters, const struct wait_key *key);
 
-/* Queues all keys of the client to be checked. */
-void waiter_note_keys(struct waiter *waiter);
-
-/* Schedules waiters_run() after a pop could not be sent or applied. */
-void waiters_retry_later(struct waiters *waiters);
-
-/* Nothing was available, so the client now really blocks. */
-void waiter_block(struct waiter *waiter);
-
-/* Releases the memory reserved for a large reply that will not be sent. */
-void waiter_release_reply(struct waiter *waiter);
-
-/* Returns the destination of a BLMOVE if clients are blocked on it, or NULL. */
-struct wait_key *waiter_find_chained_key(const struct waiter *waiter);
-
-/* waiter_results.c: handles the result of a blocked client's pop. */
+/* Handles the result of a blocked client's pop. */
 void
 waiter_on_result(struct write_waiter *write, const struct write_result *result);
-
-/* waiter_news.c: starts following the feed when the first client blocks. */
-void waiters_follow(struct waiters *waiters);
-
-/* Timer callbacks. The context is a struct waiters. */
-void waiters_on_poll(void *context);
-void waiters_on_key_ready(void *context);
 
 /*
  * Returns true if the client waits for memory for a reply from this key, and

@@ -1,3 +1,10 @@
+/*
+ * The trackers of a worker share one watcher of the change feed, and one table
+ * of the keys that their clients have read. The keys of a request are entered
+ * when it is answered. A change of a key invalidates it for the clients in the
+ * table; a deleted range or a gap invalidates everything. An invalidation that
+ * cannot be sent yet is held until the reply before it is complete.
+ */
 #include "frontend/redis/tracking/tracker.h"
 
 #include <string.h>
@@ -7,21 +14,22 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/append.h"
-#include "common/loop/loop.h"
 #include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/reader/tcp_store.h"
+#include "common/engine/reader/value_view.h"
+#include "common/handover/state_coder.h"
+#include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
 #include "common/os/clock.h"
 #include "common/protocols/access/user.h"
-#include "frontend/core/session/identity.h"
 #include "frontend/core/messaging/messages.h"
-#include "frontend/core/worker/front.h"
-#include "common/engine/reader/value_view.h"
+#include "frontend/core/session/identity.h"
 #include "frontend/core/watch/watch.h"
+#include "frontend/core/worker/front.h"
 #include "frontend/redis/commands/transactions/resp_transaction.h"
 #include "frontend/redis/server/client_memory.h"
-#include "frontend/redis/tracking/tracker_private.h"
 #include "frontend/redis/server/resp_state.h"
-#include "common/engine/reader/tcp_store.h"
+#include "frontend/redis/tracking/invalidation_targets.h"
 
 /* Changes handled in one loop iteration, so that other work is not starved. */
 #define CHANGES_AT_ONCE 2048
@@ -42,6 +50,24 @@
 
 /* A time to live is not counted beyond 35 years. */
 #define TTL_MS_MAX (1ull << 40)
+
+struct trackers {
+	struct invalidation_targets targets;
+	struct front *front;
+	struct tracked_keys table;
+	TAILQ_HEAD(, tracker) all;
+	size_t count;
+	struct watcher *watcher; /* NULL if no client has tracked recently */
+	bool is_live; /* the feed delivers changes */
+	bool has_gap; /* clients have read keys before it was live */
+	uint64_t begun_ms; /* when the watcher was created */
+	uint64_t heard_ms; /* when the watcher was last up to date */
+	uint64_t used_ms; /* when a client was last tracking */
+	uint64_t failed_ms; /* when the feed was given up; 0: never */
+	struct loop_timer *more; /* continues with further changes */
+	struct loop_timer *tick;
+	uint64_t tick_ns; /* when `tick` fires */
+};
 
 /* An invalidation that is held until the reply with this number is written. */
 struct held_event {
@@ -133,7 +159,7 @@ release(struct tracker *tracker)
 	    u64_excess(tracker->flushed_bytes, released_bytes);
 }
 
-void
+static void
 tracker_invalidate_all(struct tracker *tracker)
 {
 	tracked_keys_forget(
@@ -424,7 +450,8 @@ trackers_close(struct trackers *trackers)
 	mem_free(trackers);
 }
 
-struct watcher_options
+/* Returns the options of the worker's watcher. */
+static struct watcher_options
 trackers_watcher_options(struct trackers *trackers)
 {
 	return (struct watcher_options){.front = trackers->front,
@@ -432,7 +459,8 @@ trackers_watcher_options(struct trackers *trackers)
 	    .context = trackers};
 }
 
-void
+/* Begins to follow the feed, and takes ownership of `watcher`. */
+static void
 trackers_follow(struct trackers *trackers, struct watcher *watcher)
 {
 	trackers->watcher = watcher;
@@ -727,4 +755,107 @@ tracker_flush(struct resp *resp)
 		invalidation_targets_flush(targets, resp);
 	else
 		invalidation_targets_flush_other(targets, tracker->redirect);
+}
+
+/*
+ * Not passed, of struct tracker:
+ *   set up again  resp link
+ *   of the requests in progress; the client gets a full invalidation instead
+ *                 flushed_bytes is_at_hand is_long is_late asked answered
+ */
+
+void
+trackers_code(struct trackers *trackers, struct state_coder *coder)
+{
+	const struct watcher_options options =
+	    trackers_watcher_options(trackers);
+
+	/* The successor repeats an unfinished group, which does no harm. */
+	if (!state_flag(
+		coder, trackers->count > 0 && trackers->watcher != NULL))
+		return;
+	trackers->has_gap = state_flag(coder, trackers->has_gap);
+	if (!coder->is_decoding)
+		(void)watcher_code(trackers->watcher, NULL, &options, coder);
+	else if (state_require(coder, trackers->watcher == NULL))
+		trackers_follow(
+		    trackers, watcher_code(NULL, NULL, &options, coder));
+}
+
+static void
+code_prefixes(struct tracker *tracker, struct state_coder *coder)
+{
+	const struct prefix_use *use = TAILQ_FIRST(&tracker->client.prefixes);
+	size_t count = 0;
+	size_t bytes = 0;
+
+	while (state_flag(coder, use != NULL)) {
+		struct slice prefix = state_bytes(coder,
+		    use != NULL ? tracked_prefix_name(use) : SLICE_EMPTY,
+		    TRACKER_PREFIX_BYTES_MAX - bytes);
+
+		bytes += prefix.size;
+		if (use != NULL)
+			use = TAILQ_NEXT(use, of_client);
+		else if (state_require(coder,
+			     tracker->mode == TRACKER_PREFIXES &&
+				 ++count <= TRACKER_PREFIXES_MAX))
+			tracker_follow(tracker, prefix);
+	}
+}
+
+/* The worker's watcher may be past the changes that the client lacks. */
+static void
+restore_late(struct tracker *tracker, struct state_coder *coder)
+{
+	struct trackers *trackers = tracker->resp->tcp->trackers;
+	enum trackers_state state = trackers_await(trackers);
+
+	trackers->has_gap |= state == TRACKERS_WAIT;
+	if (state_require(coder, state != TRACKERS_FAIL))
+		tracker_invalidate_all(tracker);
+}
+
+static void
+code_tracker(struct tracker *tracker, struct state_coder *coder)
+{
+	const struct identity *identity = &tracker->resp->session->identity;
+	struct trackers *trackers = tracker->resp->tcp->trackers;
+	bool is_stale = buffer_size(&tracker->held) > 0 ||
+	    (identity_is_limited(identity) &&
+		tracker->rights != identity->changes);
+
+	STATE_NUMBER(coder, tracker->mode, TRACKER_PREFIXES);
+	tracker->is_noloop = state_flag(coder, tracker->is_noloop);
+	tracker->is_caching = state_flag(coder, tracker->is_caching);
+	STATE_NUMBER(coder, tracker->redirect, INT64_MAX);
+	tracker->is_broken = state_flag(coder, tracker->is_broken);
+	STATE_NUMBER(coder, tracker->begun_sequence, UINT64_MAX);
+	is_stale = state_flag(coder, is_stale);
+	code_prefixes(tracker, coder);
+	tracked_keys_code(&trackers->table, &tracker->client, coder);
+	if (!state_is_restoring(coder))
+		return;
+	if (!trackers->front->is_adopting || trackers->watcher == NULL)
+		restore_late(tracker, coder);
+	else
+		/* Its redirect target may not have been decoded yet. */
+		trackers->has_gap |= is_stale || identity->changes > 0;
+}
+
+void
+tracker_code(struct resp *resp, struct state_coder *coder)
+{
+	if (state_flag(coder, resp->is_redirect_target) && coder->is_decoding)
+		invalidation_targets_mark(
+		    trackers_targets(resp->tcp->trackers), resp);
+	resp->owes_all = state_flag(coder, resp->owes_all);
+	if (coder->is_decoding && resp->owes_all)
+		stream_tell_drained(resp->session->stream);
+	if (!state_flag(coder, resp->tracker != NULL))
+		return;
+	if (state_require(coder, !resp->client.is_sentinel))
+		tracker_begin(resp, TRACKER_ALL, false, 0);
+	if (resp->tracker != NULL)
+		code_tracker(resp->tracker, coder);
 }

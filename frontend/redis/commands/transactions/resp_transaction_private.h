@@ -1,6 +1,9 @@
 /*
- * resp_transaction_private - the state of a MULTI, for the files that implement
- * resp_transaction.h.
+ * resp_transaction_private - the state of a MULTI. resp_transaction.c queues
+ * its commands and runs the read route, resp_transaction_batch.c the write
+ * route, and resp_transaction_worker.c the route through a script worker.
+ * write_intent.c asks whether it writes. A MULTI takes only one route, so each
+ * has its own file; together they would fill a file to its limit.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_TRANSACTIONS_RESP_TRANSACTION_PRIVATE_H
 #define FRONTEND_REDIS_COMMANDS_TRANSACTIONS_RESP_TRANSACTION_PRIVATE_H
