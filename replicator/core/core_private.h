@@ -1,8 +1,8 @@
 /*
- * core_private - what the files of the core share: core.c starts, steps and
- * does what follows from a step; core_send.c sends, core_followers.c knows
- * what; core_receive.c feeds frames; core_submit.c proposes, changes and
- * snapshots. Nobody else includes this.
+ * core_private - the state of the core. core.c starts it, steps it and acts on
+ * each step, core_send.c sends frames, core_receive.c feeds them to libraft,
+ * core_submit.c proposes entries, changes and snapshots, and core_lease.c keeps
+ * the leader's lease. Together they exceed the limit of a file.
  */
 #ifndef REPLICATOR_CORE_CORE_PRIVATE_H
 #define REPLICATOR_CORE_CORE_PRIVATE_H
@@ -31,7 +31,7 @@ struct log_point {
 	uint64_t term;
 };
 
-/* As this leader sends it the log: core_followers.c. */
+/* As this leader sends it the log: core_send.c. */
 struct follower {
 	uint64_t id;
 	uint64_t told_index; /* committed, as it was told; that may be lost */
@@ -126,14 +126,6 @@ enum status core_step(struct core *core, struct raft_event *event,
 enum status core_send(struct core *core, const struct raft_message *raft,
     bool is_stale, struct error *err) MUST_CHECK;
 
-/* One frame; `is_behind`: in order with what is large (core.h, send). */
-void core_send_frame(
-    struct core *core, const struct message *message, bool is_behind);
-
-/* A follower is due, says libraft: for entries, or for a heartbeat. */
-enum status core_send_entries(struct core *core,
-    const struct raft_message *raft, struct error *err) MUST_CHECK;
-
 /* Sends what followers were not sent yet, as far as there is room. */
 enum status core_feed_follower(
     struct core *core, uint64_t id, struct error *err) MUST_CHECK;
@@ -142,8 +134,7 @@ core_feed_followers(struct core *core, struct error *err) MUST_CHECK;
 /* The same to those without a vote, who get what is committed. */
 enum status core_feed_others(struct core *core, struct error *err) MUST_CHECK;
 
-/* libraft finds out again what it has. */
-void core_follower_lost(struct core *core, uint64_t id);
+/* Makes libraft find out again what each follower has. */
 void core_forget_followers(struct core *core);
 
 /* A follower's answer, which may say what got lost; libraft is next. */

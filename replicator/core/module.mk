@@ -8,8 +8,8 @@ endif
 # -l:libraft.a for machines that have none.
 LIBRAFT ?= -lraft
 $(call library,replicator/core,\
-    core.c core_followers.c core_lease.c core_receive.c core_send.c \
-    core_submit.c frame.c guard.c,\
+    core.c core_lease.c core_receive.c core_send.c core_submit.c frame.c \
+    guard.c,\
     replicator/log,\
     $(LIBRAFT))
 $(call unit_tests,replicator/core,\

@@ -1,8 +1,8 @@
 $(call library,replicator/node,\
     admission.c agreed_clock.c contacts.c divergence.c elections.c growth.c \
-    hint_writer.c host.c known_addresses.c leadership.c members.c memory.c \
-    network.c read_barrier.c releases.c replicator.c submissions.c \
-    transfer_target.c truncation.c vote_guard.c,\
+    hint_writer.c host.c leadership.c members.c memory.c network.c \
+    read_barrier.c releases.c replicator.c submissions.c transfer_target.c \
+    truncation.c vote_guard.c,\
     common/ipc replicator/addresses replicator/keys replicator/bootstrap \
     replicator/transport replicator/core,)
 $(call unit_tests,replicator/node,\

@@ -1,7 +1,10 @@
 /*
- * replicator_private - what the files of a node share: replicator.c starts,
- * ends and answers, host.c does what the core asks for, network.c knows the
- * peers. Nobody else includes this.
+ * replicator_private - the state of a node. replicator.c starts, stops and
+ * answers, host.c does what the core asks for, network.c keeps the links,
+ * contacts.c the addresses, and admission.c the cluster key. members.c,
+ * memory.c and releases.c track the members, their disks and their features.
+ * leadership.c hands over, divergence.c compares logs, and growth.c keeps the
+ * quorum of a growing cluster. Together they exceed the limit of a file.
  */
 #ifndef REPLICATOR_NODE_REPLICATOR_PRIVATE_H
 #define REPLICATOR_NODE_REPLICATOR_PRIVATE_H
@@ -288,12 +291,6 @@ bool admission_hears(
     struct replicator *replicator, const struct transport_message *message);
 /* key_taker_trouble(); NULL unless the peer's link is a guest's. */
 const char *admission_trouble(struct replicator *replicator, size_t peer);
-
-/* known_addresses.c: reads the file "addresses"; false if it does not apply. */
-bool
-known_addresses_load(const struct replicator *replicator, struct roster *out);
-/* Writes where the members were last reached, if that has changed. */
-void known_addresses_save(struct replicator *replicator);
 
 /* contacts.c: by the transport's number; TRANSPORT_PEERS_MAX if none. */
 size_t contacts_find(const struct replicator *replicator, uint64_t id);

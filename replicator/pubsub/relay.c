@@ -1,17 +1,33 @@
+/*
+ * Events from this node's workers are gathered into one numbered message, which
+ * goes to the other nodes and stays in the outbox for resending. Messages from
+ * another node enter that node's inbox, which puts them in order and finds
+ * gaps; missing events are requested again. The next message in order waits
+ * until its index is applied here, and then goes to the workers.
+ */
 #include "replicator/pubsub/relay.h"
 
 #include <stdio.h>
+#include <sys/queue.h>
 #include <unistd.h>
 
 #include "common/base/mem.h"
+#include "common/handover/handover_channel.h"
 #include "common/ipc/ipc_socket.h"
+#include "common/log/log.h"
+#include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
+#include "common/net/stream.h"
 #include "common/net/stream_handover.h"
 #include "common/os/clock.h"
 #include "common/os/path.h"
 #include "common/os/random.h"
 #include "common/pubsub/pubsub_event.h"
-#include "replicator/pubsub/relay_private.h"
+#include "common/pubsub/subscriptions_handover.h"
+#include "replicator/apply/applier.h"
+#include "replicator/node/replicator.h"
+#include "replicator/pubsub/inbox.h"
+#include "replicator/pubsub/outbox.h"
 
 #define TICK_MS 500
 
@@ -26,6 +42,59 @@
 
 /* Limits the subscriptions sent to another node; one more may exceed it. */
 #define TABLE_BYTES_MAX ((size_t)32 << 20)
+
+#define RECORD_RELAY 1
+
+struct worker {
+	struct relay *relay;
+	struct stream *stream;
+	struct subscriptions *subscriptions;
+	bool has_lost_all; /* for pubsub_stream_send() */
+	TAILQ_ENTRY(worker) link;
+};
+
+/* Another node. */
+struct remote {
+	struct relay *relay;
+	uint64_t id; /* 0: there is none in this entry */
+	uint64_t received_ms;
+	uint64_t arriving_ns; /* of the message in relay_receive(); else 0 */
+	uint64_t requested_ms; /* for its subscriptions */
+	uint64_t resend_ms; /* when missing events were last requested */
+	uint64_t run; /* the run that the subscription table is from */
+	struct subscriptions *subscriptions;
+	struct inbox inbox;
+	uint64_t lost; /* of inbox.lost, what was reported */
+	struct applied_wait wait; /* for the next message's index */
+	bool waits;
+};
+
+struct relay {
+	struct loop *loop;
+	struct relay_options options;
+	struct net *net;
+	struct listener *listener;
+	int fd;
+	TAILQ_HEAD(, worker) workers;
+	struct remote remotes[CONFIGURATION_SERVERS_MAX];
+	struct subscriptions *subscriptions; /* of all */
+	uint64_t name_count; /* to which workers have subscribed */
+	struct buffer scratch;
+	/* For other nodes; with what was sent before. */
+	struct buffer gathered;
+	struct pubsub_message next;
+	struct outbox outbox;
+	struct loop_task speak;
+	struct buffer body;
+	uint64_t sent_ms;
+	struct loop_timer *tick;
+	/* Makes this node learn the commit index without delay. */
+	struct read_request read;
+	bool is_reading;
+	uint64_t read_ms;
+	bool has_started;
+	bool is_closing;
+};
 
 /* To other nodes */
 
@@ -219,10 +288,11 @@ on_worker_gone(struct stream *stream, void *context, enum stream_end why)
 	mem_free(worker);
 }
 
-const struct stream_handlers relay_worker_handlers = {
+static const struct stream_handlers relay_worker_handlers = {
     .on_data = on_data, .on_closed = on_worker_gone};
 
-struct worker *
+/* Adds a worker on a stream with those handlers. Sends nothing. */
+static struct worker *
 relay_add_worker(struct relay *relay, struct stream *stream)
 {
 	struct worker *worker = mem_new(sizeof(*worker));
@@ -387,7 +457,8 @@ remote_end(struct remote *remote)
 	*remote = (struct remote){0};
 }
 
-void
+/* Makes an unused entry that of the node `id`. */
+static void
 relay_begin_remote(struct relay *relay, struct remote *remote, uint64_t id)
 {
 	remote->relay = relay;
@@ -558,4 +629,129 @@ relay_close(struct relay *relay)
 	buffer_deinit(&relay->gathered);
 	buffer_deinit(&relay->body);
 	mem_free(relay);
+}
+
+/*
+ * The next replicator continues this one's run: with the same connections to
+ * the workers, and the same positions in the other nodes' events. It asks those
+ * nodes for the events that were sent while no replicator was running.
+ */
+
+static void
+code_own_events(struct relay *relay, struct state_coder *coder)
+{
+	struct pubsub_message next = relay->next;
+
+	next.events = buffer_slice(&relay->gathered);
+	pubsub_message_code(&next, coder);
+	relay->sent_ms = state_past(coder, relay->sent_ms);
+	if (state_require(coder, next.step == PUBSUB_EVENTS)) {
+		relay->next = next;
+		if (next.events.size > 0)
+			buffer_append_slice(&relay->gathered, next.events);
+	}
+	outbox_code(&relay->outbox, coder);
+}
+
+static void
+code_remote(struct remote *remote, struct state_coder *coder)
+{
+	remote->received_ms = state_past(coder, remote->received_ms);
+	STATE_NUMBER(coder, remote->run, UINT64_MAX);
+	inbox_code(&remote->inbox, coder);
+	STATE_NUMBER(coder, remote->lost, remote->inbox.lost);
+	subscriptions_code_peer(remote->relay->subscriptions,
+	    SUBSCRIBER_CLUSTER, remote->subscriptions, coder);
+}
+
+static void
+code_remotes(struct relay *relay, struct state_coder *coder)
+{
+	for (size_t i = 0; i < CONFIGURATION_SERVERS_MAX; i++) {
+		struct remote *remote = &relay->remotes[i];
+		uint64_t id = state_number(coder, remote->id, UINT64_MAX);
+
+		if (id == 0)
+			continue;
+		if (coder->is_decoding)
+			relay_begin_remote(relay, remote, id);
+		code_remote(remote, coder);
+	}
+}
+
+static void
+code_worker(struct worker *worker, struct state_coder *coder)
+{
+	worker->has_lost_all = state_flag(coder, worker->has_lost_all);
+	subscriptions_code_peer(worker->relay->subscriptions, SUBSCRIBER_NODE,
+	    worker->subscriptions, coder);
+}
+
+static void
+code_workers(struct relay *relay, struct state_coder *coder)
+{
+	struct worker *worker;
+	struct stream *stream;
+
+	if (coder->is_decoding) {
+		while (state_flag(coder, false) &&
+		    (stream = stream_decode(
+			 relay->net, coder, &relay_worker_handlers)) != NULL)
+			code_worker(relay_add_worker(relay, stream), coder);
+		return;
+	}
+	TAILQ_FOREACH(worker, &relay->workers, link) {
+		if (!stream_is_passable(worker->stream))
+			continue;
+		(void)state_flag(coder, true);
+		stream_encode(worker->stream, coder);
+		code_worker(worker, coder);
+	}
+	(void)state_flag(coder, false);
+}
+
+/* The workers come last, because they already have the remote counts. */
+static void
+code_relay(struct relay *relay, struct state_coder *coder)
+{
+	code_own_events(relay, coder);
+	code_remotes(relay, coder);
+	code_workers(relay, coder);
+}
+
+void
+relay_pass(struct relay *relay, const struct handover_end *successor)
+{
+	struct state_batch batch = {0};
+	struct state_coder coder;
+	struct error err;
+
+	if (relay == NULL || !relay->has_started || !successor->is_open)
+		return;
+	coder = state_begin_record(&batch, RECORD_RELAY);
+	code_relay(relay, &coder);
+	state_end_record(&coder);
+	if (handover_send(successor, &batch, &err) != STATUS_OK)
+		log_event(
+		    LOG_WARN, "handover_failed", "reason=\"%s\"", err.text);
+	state_batch_deinit(&batch);
+}
+
+void
+relay_adopt(struct relay *relay, const struct handover_end *predecessor)
+{
+	struct state_batch batch = {0};
+	struct state_coder coder;
+	struct error ignored;
+	uint8_t type;
+
+	/* The predecessor has exited, so no batch can arrive later. */
+	if (predecessor->is_open &&
+	    handover_receive(predecessor, &batch, &ignored) == STATUS_OK &&
+	    state_next_record(&batch, &type, &coder) && type == RECORD_RELAY) {
+		batch.now_ms = loop_now_ms(relay->loop);
+		code_relay(relay, &coder);
+	}
+	state_batch_deinit(&batch);
+	relay_start(relay);
 }

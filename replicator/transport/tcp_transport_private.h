@@ -1,5 +1,8 @@
 /*
- * tcp_transport_private - what the parts of the transport share.
+ * tcp_transport_private - the state of the transport. tcp_transport.c
+ * implements its interface, outbound.c dials a peer and sends to it, and
+ * inbound.c serves a connection that a peer has dialed. Together they exceed
+ * the limit of a file.
  */
 #ifndef REPLICATOR_TRANSPORT_TCP_TRANSPORT_PRIVATE_H
 #define REPLICATOR_TRANSPORT_TCP_TRANSPORT_PRIVATE_H
