@@ -1,5 +1,9 @@
 /*
- * planner - the steps of restore_plan_make(), which only its files share.
+ * planner - the steps of restore_plan_make(), for its files only.
+ * planner_candidates.c finds the branches, planner_rivals.c chooses among
+ * histories, planner_sources.c chooses a member and a backup, and
+ * planner_shards.c plans for all shards. Together they exceed the limit of a
+ * file.
  */
 #ifndef KVCTL_BACKUP_RESTORE_PLANNER_H
 #define KVCTL_BACKUP_RESTORE_PLANNER_H

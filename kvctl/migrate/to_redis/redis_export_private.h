@@ -1,4 +1,10 @@
-/* The state of redis_export.h, and the functions that its files share. */
+/*
+ * redis_export_private - the state of an export. redis_export.c follows the
+ * changes, redis_export_copy.c compares the two sides, redis_export_large.c
+ * copies large values, redis_export_indexes.c search indexes, and
+ * redis_export_libraries.c function libraries. Together they exceed the limit
+ * of a file.
+ */
 #ifndef KVCTL_MIGRATE_TO_REDIS_REDIS_EXPORT_PRIVATE_H
 #define KVCTL_MIGRATE_TO_REDIS_REDIS_EXPORT_PRIVATE_H
 
@@ -97,10 +103,6 @@ redis_export_is_data(struct slice key)
 
 /* -- redis_export.c -- */
 
-/* Records the change that an event reports. */
-enum status redis_export_take(struct redis_export *export,
-    const struct frame_event *event, struct error *err) MUST_CHECK;
-
 /* Schedules the deletion of all keys of the target that the node lacks. */
 void redis_export_clean(struct redis_export *export);
 
@@ -140,24 +142,6 @@ void
 redis_export_large_refuse(struct redis_export *export, struct slice reason);
 
 void redis_export_large_end(struct export_large *large);
-
-/* Copies the consumer groups of that value: redis_export_groups.c. */
-enum status redis_export_groups(struct redis_export *export, struct slice key,
-    struct error *err) MUST_CHECK;
-
-/* -- redis_export_progress.c -- */
-
-/* Reads the identity of the store to which the node's sequences belong. */
-enum status redis_export_learn_store(
-    struct redis_export *export, struct error *err) MUST_CHECK;
-
-/* Returns UNAVAILABLE after a failed step has closed the target. */
-enum status redis_export_require_target(
-    const struct redis_export *export, struct error *err) MUST_CHECK;
-
-/* Connects both sides, and resumes from the position in the target. */
-enum status
-redis_export_begin(struct redis_export *export, struct error *err) MUST_CHECK;
 
 /* -- redis_export_copy.c -- */
 
