@@ -62,12 +62,4 @@ enum status net_change_add(const struct net_change *change,
 bool net_change_add_value(const struct overlay_key *key, struct command command,
     struct batch_builder *out) MUST_CHECK;
 
-/* net_delta.c */
-
-/* Estimates the cost of a delta. Returns false if the key cannot have one. */
-bool net_delta_estimate(const struct net_change *change, uint64_t *cost_bytes);
-
-enum status net_delta_add(const struct net_change *change,
-    struct mutation_writer *writer, struct error *err) MUST_CHECK;
-
 #endif

@@ -1,13 +1,21 @@
-/* The overlay's rounds, its sets of scripts, and its hash table of keys. */
+/*
+ * The overlay's rounds, and what a round records. A hash table has each key
+ * that a script has read or written. Scripts that use the same key are joined
+ * into a set. An index orders the written keys, and a list has the ranges that
+ * were scanned.
+ */
 #include "workers/script/overlay_private.h"
+
+#include <stdlib.h>
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
 #include "common/base/spill.h"
 #include "common/codec/checksum.h"
-#include "frontend/core/expiry/event_classes.h"
 #include "common/engine/apply/write_set.h"
+#include "common/engine/command/range_check.h"
+#include "frontend/core/expiry/event_classes.h"
 
 #define BUCKETS_MIN 64u
 
@@ -23,6 +31,8 @@
 
 /* Values that keep changing their sizes leave free blocks in the pool. */
 #define POOL_BYTES_MAX ((size_t)1 << 30)
+
+#define CAPACITY_MIN 64u
 
 static void
 link_key(struct overlay *overlay, uint32_t index)
@@ -94,6 +104,19 @@ read_has_events(const struct tcp_store *snapshot)
 		return true;
 	return found && event_classes_parse(entry.value, &classes) &&
 	    event_classes_send(classes, EVENT_CLASS_ALL);
+}
+
+/* Begins a round at the snapshot's position. */
+static void
+overlay_ranges_reset(struct overlay *overlay)
+{
+	struct overlay_ranges *ranges = &overlay->ranges_read;
+	const struct tcp_store *snapshot = &overlay->snapshot;
+
+	buffer_clear(&ranges->list, SIZE_MAX);
+	ranges->first_deadline_ms = 0;
+	if (snapshot->position != NULL)
+		ranges->snapshot = snapshot->position(snapshot->context);
 }
 
 /* Begins a round with the keys that are left in the table. */
@@ -259,7 +282,8 @@ overlay_join(struct overlay *overlay, uint32_t script)
 		overlay->sets[other] = current;
 }
 
-void
+/* Puts the current script and all earlier ones in one set. */
+static void
 overlay_join_all(struct overlay *overlay)
 {
 	for (uint32_t i = 0; i + 1 < overlay->script_count; i++)
@@ -455,4 +479,166 @@ overlay_flush(struct overlay *overlay, struct command range)
 		key->is_written = true;
 		key->is_present = false;
 	}
+}
+
+/*
+ * The written keys of the overlay in key order, for SCAN and for finding the
+ * parts of a collection.
+ *
+ * Most scripts never need an order, so a write only appends to an array. A
+ * visit sorts the new keys as a run, together with those earlier runs that are
+ * not much longer, as a tiered compaction does. So a script that alternates
+ * between SCAN and writes sorts each key a logarithmic number of times.
+ */
+
+void
+overlay_index_add(struct overlay *overlay, struct overlay_key *key)
+{
+	struct overlay_index *index = &overlay->index;
+
+	if (key->is_indexed)
+		return;
+	if (index->count == index->capacity) {
+		index->capacity = 2 * index->capacity + CAPACITY_MIN;
+		index->keys = mem_resize(
+		    index->keys, index->capacity * sizeof(*index->keys));
+	}
+	index->keys[index->count++] = (uint32_t)(key - overlay->keys);
+	key->is_indexed = true;
+}
+
+static int
+compare_key(const struct overlay_key *key, unsigned database, struct slice name)
+{
+	if (key->database != database)
+		return key->database < database ? -1 : 1;
+	return slice_compare(key->name, name);
+}
+
+static int
+compare_indexes(const void *a, const void *b, void *context)
+{
+	const struct overlay_key *keys = context;
+	const struct overlay_key *other = &keys[*(const uint32_t *)b];
+
+	return compare_key(
+	    &keys[*(const uint32_t *)a], other->database, other->name);
+}
+
+static uint32_t
+run_start(const struct overlay_index *index, uint32_t run)
+{
+	return run == 0 ? 0 : index->run_ends[run - 1];
+}
+
+static void
+sort_new_keys(struct overlay *overlay)
+{
+	struct overlay_index *index = &overlay->index;
+	uint32_t start = run_start(index, index->run_count);
+
+	if (start == index->count)
+		return;
+	while (index->run_count > 0 &&
+	    start - run_start(index, index->run_count - 1) <=
+		2 * (index->count - start))
+		start = run_start(index, --index->run_count);
+	qsort_r(index->keys + start, index->count - start, sizeof(*index->keys),
+	    compare_indexes, overlay->keys);
+	index->run_ends[index->run_count++] = index->count;
+}
+
+/* Returns the position of the run's first key that is not less than `name`. */
+static uint32_t
+seek(const struct overlay *overlay, uint32_t run, unsigned database,
+    struct slice name)
+{
+	const struct overlay_index *index = &overlay->index;
+	uint32_t low = run_start(index, run);
+	uint32_t high = index->run_ends[run];
+
+	while (low < high) {
+		uint32_t middle = low + (high - low) / 2;
+
+		if (compare_key(&overlay->keys[index->keys[middle]], database,
+			name) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+void
+overlay_index_visit(struct overlay *overlay, unsigned database,
+    const struct key_range *range,
+    void (*visit)(void *context, const struct overlay_key *key), void *context)
+{
+	const struct overlay_index *index = &overlay->index;
+
+	sort_new_keys(overlay);
+	for (uint32_t run = 0; run < index->run_count; run++) {
+		uint32_t end = seek(overlay, run,
+		    range->end.size == 0 ? database + 1 : database, range->end);
+
+		for (uint32_t at = seek(overlay, run, database, range->start);
+		     at < end; at++)
+			visit(context, &overlay->keys[index->keys[at]]);
+	}
+}
+
+/*
+ * The ranges that KEYS, SCAN, DBSIZE and similar commands have read in a round.
+ * Each such command joins all earlier scripts, so one set has all the ranges.
+ */
+
+void
+overlay_ranges_add(
+    struct overlay *overlay, unsigned database, const struct key_range *range)
+{
+	overlay_join_all(overlay);
+	if (database < SYSTEM_DATABASE)
+		range_list_add(
+		    &overlay->ranges_read.list, (uint8_t)database, range);
+}
+
+void
+overlay_ranges_note_key(
+    struct overlay *overlay, unsigned database, const struct tcp_entry *entry)
+{
+	struct overlay_ranges *ranges = &overlay->ranges_read;
+
+	if (entry->deadline_ms == 0 || database >= SYSTEM_DATABASE ||
+	    (ranges->first_deadline_ms != 0 &&
+		ranges->first_deadline_ms <= entry->deadline_ms))
+		return;
+	ranges->first_deadline_ms = entry->deadline_ms;
+	ranges->expiring_database = (uint8_t)database;
+	buffer_replace(&ranges->expiring_key, entry->key);
+}
+
+bool
+overlay_ranges_add_checks(
+    const struct overlay *overlay, uint32_t set, struct batch_builder *out)
+{
+	const struct overlay_ranges *ranges = &overlay->ranges_read;
+	const struct range_check check = {
+	    ranges->snapshot, buffer_slice(&ranges->list)};
+	/* An expiry is not a write, so the range check would miss it. */
+	const struct command unexpired = {.op = COMMAND_CHECK,
+	    .flags = COMMAND_IF_PRESENT,
+	    .database = ranges->expiring_database,
+	    .key = buffer_slice(&ranges->expiring_key)};
+	struct buffer key = {0};
+	struct command command;
+	bool has_room;
+
+	if (set != 0 || check.ranges.size == 0)
+		return true;
+	command = range_check_encode(&check, &key);
+	has_room = batch_builder_add(out, &command) &&
+	    (ranges->first_deadline_ms == 0 ||
+		batch_builder_add(out, &unexpired));
+	buffer_deinit(&key);
+	return has_room;
 }

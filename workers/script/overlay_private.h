@@ -1,4 +1,10 @@
-/* overlay_private - the state that the overlay_*.c files share. */
+/*
+ * overlay_private - the state of an overlay. overlay.c has its rounds and keys,
+ * overlay_values.c their values, overlay_reads.c reads, overlay_write.c writes,
+ * and overlay_log.c logs the commands. overlay_commit.c encodes a commit, with
+ * net_change.c for merged commands, and overlay_measure.c measures it. Together
+ * they exceed the limit of a file.
+ */
 #ifndef WORKERS_SCRIPT_OVERLAY_PRIVATE_H
 #define WORKERS_SCRIPT_OVERLAY_PRIVATE_H
 
@@ -18,9 +24,6 @@
 #include "common/engine/apply/held_value.h"
 
 #define NO_INDEX UINT32_MAX
-
-/* A string of this size is edited in place: overlay_edit.c. */
-#define LONG_STRING_BYTES 4096u
 
 /*
  * The cost of replaying a command is its size, the bytes that it rewrites, and
@@ -82,7 +85,7 @@ struct group_key {
 	bool is_written;
 };
 
-/* The written keys in sorted runs: overlay_index.c. */
+/* The written keys in sorted runs. */
 struct overlay_index {
 	uint32_t *keys; /* indexes of overlay.keys */
 	uint32_t count;
@@ -91,7 +94,7 @@ struct overlay_index {
 	uint32_t run_count;
 };
 
-/* The ranges that a round has scanned: overlay_ranges.c. */
+/* The ranges that a round has scanned. */
 struct overlay_ranges {
 	struct snapshot_position snapshot;
 	struct buffer list; /* range_list_add() */
@@ -106,7 +109,7 @@ struct overlay {
 	size_t bytes_max; /* the budget, unless the round spills */
 	struct tcp_store snapshot;
 	uint64_t now_ms; /* by which expiry is judged */
-	uint64_t shown_ms; /* the current time: see overlay_time.c */
+	uint64_t shown_ms; /* the current time: see overlay_write.c */
 	uint64_t sequence; /* of the next group */
 	bool is_disk_short;
 	bool has_additions; /* more than removals; known on a short disk */
@@ -206,9 +209,6 @@ struct overlay_key *overlay_find(
 struct overlay_key *
 overlay_use(struct overlay *overlay, unsigned database, struct slice name);
 
-/* Puts the current script and all earlier ones in one set. */
-void overlay_join_all(struct overlay *overlay);
-
 /*
  * Raises bytes_max from the budget to OVERLAY_BYTES_MAX, if the disk has room
  * for the excess. Returns true if the limit has changed.
@@ -262,10 +262,7 @@ overlay_get(struct overlay *overlay, unsigned database, struct slice name,
 enum status overlay_get_used(struct overlay *overlay, struct overlay_key *key,
     struct tcp_entry *out, bool *found, struct error *err) MUST_CHECK;
 
-/* overlay_ranges.c */
-
-/* Begins a round at the snapshot's position. */
-void overlay_ranges_reset(struct overlay *overlay);
+/* overlay.c: scanned ranges */
 
 /* Records that the current script depends on which keys the range has. */
 void overlay_ranges_add(
@@ -279,26 +276,7 @@ void overlay_ranges_note_key(
 bool overlay_ranges_add_checks(const struct overlay *overlay, uint32_t set,
     struct batch_builder *out) MUST_CHECK;
 
-/* overlay_edit.c */
-
-/* Returns true if overlay_edit() can apply the command. */
-bool
-overlay_can_edit(const struct overlay *overlay, const struct command *command);
-
-/* Applies the command, and writes overlay.reply. Returns true for a change. */
-bool overlay_edit(struct overlay *overlay, struct overlay_key *key,
-    const struct command *command);
-
-/* overlay_time.c */
-
-/*
- * Returns the group with shown_ms wherever it depends on the time of its batch.
- * The result is `group`, or borrowed until the next call.
- */
-const struct batch_builder *
-overlay_fix_times(struct overlay *overlay, const struct batch_builder *group);
-
-/* overlay_index.c */
+/* overlay.c: the index of written keys */
 
 /* Adds a written key, unless the index has it. */
 void overlay_index_add(struct overlay *overlay, struct overlay_key *key);

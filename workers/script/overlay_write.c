@@ -5,19 +5,24 @@
  */
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/engine/apply/apply.h"
+#include "common/engine/apply/evaluate.h"
+#include "common/engine/apply/write_set.h"
+#include "common/engine/command/bit_field.h"
 #include "common/engine/command/growth.h"
 #include "common/engine/lsm/record/entry.h"
+#include "common/engine/reader/lookups.h"
 #include "common/engine/types/elements.h"
+#include "common/engine/types/field_change.h"
 #include "common/engine/types/hash_fields.h"
 #include "common/engine/types/large.h"
 #include "common/engine/types/ordered_change.h"
 #include "common/engine/types/type_encoding.h"
-#include "common/engine/reader/lookups.h"
 #include "workers/script/mutation_writer.h"
 #include "workers/script/overlay_private.h"
-#include "common/engine/apply/apply.h"
-#include "common/engine/apply/evaluate.h"
-#include "common/engine/apply/write_set.h"
+
+/* A string of this size is edited in place: overlay_edit(). */
+#define LONG_STRING_BYTES 4096u
 
 /* The hash seed of new large collections. The store has another. */
 #define SEED 1
@@ -46,6 +51,169 @@ struct group {
 	bool is_attempt;
 	bool has_large; /* it has written a large collection */
 };
+
+/*
+ * The current time in the writes of scripts.
+ *
+ * In a cluster the overlay judges expiry by the time of the last log entry,
+ * which lags by up to half a second while no client writes. A time to live, a
+ * stream id or a delivery time must not count from there. So such commands get
+ * the current time as an absolute one, before they are evaluated and logged.
+ */
+
+/* Returns false unless the mutation gives hash fields a time to live. */
+static bool
+fix_field_time(struct slice mutation, uint64_t now_ms, struct buffer *out)
+{
+	struct field_change change;
+
+	if (!field_change_open(mutation, &change) ||
+	    (change.flags & FIELD_RELATIVE) == 0 || change.time_ms == 0)
+		return false;
+	change.time_ms = field_change_deadline(&change, now_ms);
+	change.flags ^= FIELD_HAS_TIME;
+	field_change_begin(out, &change);
+	buffer_append_slice(out, elements_named(mutation).elements);
+	return true;
+}
+
+/* Returns true if it has changed the command, which then borrows `mutation`. */
+static bool
+fix_command(struct command *command, uint64_t now_ms, struct buffer *mutation)
+{
+	bool has_ttl = (command->flags & COMMAND_EXPIRY_RELATIVE) != 0 &&
+	    command->expiry_ms > 0 &&
+	    command->expiry_ms < (int64_t)(TIME_MS_MAX - now_ms);
+
+	if (has_ttl) {
+		command->flags ^=
+		    COMMAND_EXPIRY_RELATIVE | COMMAND_EXPIRY_ABSOLUTE;
+		command->expiry_ms += (int64_t)now_ms;
+	}
+	buffer_clear(mutation, SIZE_MAX);
+	if (command->op != COMMAND_ELEMENTS ||
+	    !(fix_field_time(command->value, now_ms, mutation) ||
+		ordered_fix_time(command->value, now_ms, mutation)))
+		return has_ttl;
+	command->value = buffer_slice(mutation);
+	return true;
+}
+
+/*
+ * Returns the group with shown_ms wherever it depends on the time of its batch.
+ * The result is `group`, or borrowed until the next call.
+ */
+static const struct batch_builder *
+overlay_fix_times(struct overlay *overlay, const struct batch_builder *group)
+{
+	const struct batch_cursor first =
+	    batch_builder_since(group, &(struct batch_mark){0});
+	struct batch_cursor cursor = first;
+	struct buffer mutation = {0};
+	struct command command;
+	bool has_time = false;
+	bool has_room = true;
+	bool group_end;
+
+	if (overlay->shown_ms == overlay->now_ms)
+		return group;
+	while (!has_time && batch_cursor_next(&cursor, &command, &group_end))
+		has_time = fix_command(&command, overlay->shown_ms, &mutation);
+	batch_builder_reset(&overlay->timed_group);
+	cursor = first;
+	while (has_time && has_room &&
+	    batch_cursor_next(&cursor, &command, &group_end)) {
+		(void)fix_command(&command, overlay->shown_ms, &mutation);
+		has_room = batch_builder_add(&overlay->timed_group, &command);
+	}
+	buffer_deinit(&mutation);
+	if (!has_time || !has_room)
+		return group;
+	batch_builder_end_group(&overlay->timed_group);
+	return &overlay->timed_group;
+}
+
+/*
+ * APPEND, SETRANGE, SETBIT and BITFIELD on a long inline string that the round
+ * has already written. common/engine/apply may copy the string for each
+ * command, so a loop that builds a string or fills a bitmap would take
+ * quadratic time. The overlay owns its copy, and changes it in place.
+ */
+
+/* Returns true if overlay_edit() can apply the command. */
+static bool
+overlay_can_edit(const struct overlay *overlay, const struct command *command)
+{
+	const struct overlay_key *key;
+
+	if (!command_edits_bytes(command) || command->flags != 0 ||
+	    command->value.size == 0)
+		return false;
+	key = overlay_find(overlay, command->database, command->key);
+	return key != NULL && key->is_dirty &&
+	    value_type_is_inline_string(key->type) &&
+	    key->value_size >= LONG_STRING_BYTES &&
+	    command_result_bytes(command, key->value_size) <= VALUE_BYTES_MAX;
+}
+
+/* Returns true if a bit has changed. */
+static bool
+change_bits(
+    struct overlay_key *key, struct slice fields, struct buffer *results)
+{
+	struct bit_field field;
+	bool is_changed = false;
+
+	while (bit_field_take(&fields, &field)) {
+		int64_t before = bit_field_read(overlay_key_value(key), &field);
+		int64_t number;
+		bool has_number = bit_field_apply(
+		    key->value, key->value_size, &field, &number);
+
+		bit_result_append(results, has_number, number);
+		is_changed |=
+		    bit_field_read(overlay_key_value(key), &field) != before;
+	}
+	return is_changed;
+}
+
+/* Applies the command, and writes overlay.reply. Returns true for a change. */
+static bool
+overlay_edit(struct overlay *overlay, struct overlay_key *key,
+    const struct command *command)
+{
+	const size_t old_size = key->value_size;
+	struct reply_command result = {.affected = true};
+	struct buffer results = {0};
+	struct reply_builder reply;
+
+	overlay_extend_value(
+	    overlay, key, command_result_bytes(command, old_size));
+	if (command->op == COMMAND_OVERWRITE) {
+		size_t offset = command->delta == COMMAND_AT_END
+		    ? old_size
+		    : (size_t)command->delta;
+
+		memcpy(key->value + offset, command->value.data,
+		    command->value.size);
+		result.has_integer = true;
+		result.integer = key->value_size;
+	} else {
+		result.affected = change_bits(key, command->value, &results) ||
+		    key->value_size > old_size;
+		result.has_old = true;
+		result.old = buffer_slice(&results);
+	}
+	reply_builder_start(&reply, &overlay->reply, 0, overlay->sequence, 1);
+	reply_builder_begin_group(&reply, 1);
+	reply_builder_add(&reply, &result);
+	reply_builder_end_group(&reply);
+	(void)reply_builder_finish(&reply);
+	buffer_deinit(&results);
+	return result.affected;
+}
+
+/* Evaluating a group */
 
 static struct slice
 name_of(struct slice stored, unsigned *database)
