@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <seccomp.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -13,6 +15,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <ucontext.h>
 #include <unistd.h>
 
 #include "common/base/check.h"
@@ -20,7 +23,6 @@
 #include "common/os/landlock.h"
 #include "common/os/path.h"
 #include "common/os/process_rank.h"
-#include "common/os/syscall_filter.h"
 #include "common/store/store_layout.h"
 #include "common/worker/settings.h"
 
@@ -41,6 +43,27 @@
 
 /* Of prctl(), since Linux 5.17: malloc() names its memory. */
 #define SET_VMA 0x53564d41
+
+/*
+ * Calls after futex_waitv(), of Linux 5.16, fail with ENOSYS, so that libraries
+ * fall back to older ones. Since 424, all architectures use the same numbers.
+ */
+#define NEWEST_CALL 449
+/* Up to here they have rules, which also work while SIGSYS is blocked. */
+#define LAST_CALL_WITH_RULE 511
+
+/* The si_code of a refused call. Only the kernel's headers define it. */
+#ifndef SYS_SECCOMP
+#define SYS_SECCOMP 1
+#endif
+
+#ifdef __x86_64__
+#define RESULT(context) ((context)->uc_mcontext.gregs[REG_RAX])
+#elif defined(__aarch64__)
+#define RESULT(context) (*(long long *)(context)->uc_mcontext.regs)
+#else
+#error "the sandbox supports only amd64 and arm64"
+#endif
 
 /*
  * Sanitizers look at their own process through a second one that they start at
@@ -68,76 +91,92 @@ static const struct {
     {"indexer", INDEXER},
 };
 
-static const struct {
+/*
+ * A rule matches if the argument's bits in `mask` equal `value`. libseccomp
+ * does not order the rules of one call, so they must not overlap.
+ */
+static const struct rule {
 	unsigned roles;
-	struct syscall_rule rule;
+	int number;
+	unsigned argument;
+	uint64_t mask;
+	uint32_t value;
+	uint16_t errnum; /* the call fails with it, unlogged; 0 allows it */
 } calls[] = {
-#define CALL(name, who) {(who), {.number = SYS_##name}},
+#define CALL(name, who) {(who), .number = SYS_##name},
 #include "common/worker/calls.def"
 #undef CALL
-#define TESTED(who, name, index, how, what, error)                      \
-	{                                                               \
-		(who),                                                  \
-		{                                                       \
-			SYS_##name, SYSCALL_##how, index, (what), error \
-		}                                                       \
+#define MASKED(who, name, index, mask, value, error)             \
+	{                                                        \
+		(who), SYS_##name, index, (mask), (value), error \
 	}
+#define ALWAYS(who, name, error) MASKED(who, name, 0, 0, 0, error)
+/* The kernel ignores the upper half of an int's register. */
+#define EQUAL(who, name, index, value, error) \
+	MASKED(who, name, index, UINT32_MAX, value, error)
 /*
  * Landlock decides which files are writable. Before version 3 it allows
  * truncating a file without opening it for writing, which is also what both
  * bits together do.
  */
-#define OPENING(name, index, who)                                       \
-	TESTED(who, name, index, NONE_OF, O_TRUNC, 0),                  \
-	    TESTED(who, name, index, ALL_OF, O_WRONLY | O_RDWR, EPERM), \
-	    TESTED(who, name, index, ANY_OF, O_WRONLY | O_RDWR, 0)
+#define TRUNCATING(who, name, index, mode, error) \
+	MASKED(who, name, index, O_TRUNC | O_ACCMODE, O_TRUNC | (mode), error)
+#define OPENING(who, name, index)                      \
+	MASKED(who, name, index, O_TRUNC, 0, 0),       \
+	    TRUNCATING(who, name, index, O_WRONLY, 0), \
+	    TRUNCATING(who, name, index, O_RDWR, 0),   \
+	    TRUNCATING(who, name, index, O_WRONLY | O_RDWR, EPERM)
     /* No code is made, and none but that of libraries is run. */
-    TESTED(ALL, mmap, 2, ALL_OF, PROT_WRITE | PROT_EXEC, EPERM),
-    TESTED(ALL, mmap, 0, ALWAYS, 0, 0),
-    TESTED(ALL, mprotect, 2, NONE_OF, PROT_EXEC, 0),
+    MASKED(ALL, mmap, 2, PROT_EXEC, 0, 0),
+    MASKED(ALL, mmap, 2, PROT_WRITE | PROT_EXEC, PROT_EXEC, 0),
+    MASKED(ALL, mmap, 2, PROT_WRITE | PROT_EXEC, PROT_WRITE | PROT_EXEC, EPERM),
+    MASKED(ALL, mprotect, 2, PROT_EXEC, 0, 0),
     /* Threads, not processes; clone3() hides its flags from a filter. */
-    TESTED(ALL, clone, 0, ANY_OF, CLONE_THREAD, 0),
-    TESTED(SANITIZED, clone, 0, ALWAYS, 0, 0),
+    MASKED(ALL, clone, 0, CLONE_THREAD, CLONE_THREAD, 0),
     /* fork() blocks the signal that reports refusals, so it would kill. */
-    TESTED(ALL, clone, 0, ALWAYS, 0, EPERM),
-    TESTED(ALL, clone3, 0, ALWAYS, 0, ENOSYS),
-    TESTED(ALL, prctl, 0, EQUAL, PR_SET_NAME, 0),
-    TESTED(ALL, prctl, 0, EQUAL, SET_VMA, EINVAL),
-    TESTED(ALL, prlimit64, 2, NULL, 0, 0),
-    TESTED(ALL, ioctl, 1, EQUAL, FIONREAD, 0),
-    TESTED(ALL, ioctl, 1, EQUAL, FIONBIO, 0),
-    TESTED(ALL, ioctl, 1, EQUAL, TIOCOUTQ, 0),
-    TESTED(ALL, ioctl, 1, EQUAL, TCGETS, ENOTTY),
-    TESTED(ALL & ~(EXPORTER | SCRIPT), socket, 0, EQUAL, AF_UNIX, 0),
-    TESTED(DIALERS, socket, 0, EQUAL, AF_INET, 0),
-    TESTED(DIALERS, socket, 0, EQUAL, AF_INET6, 0),
+    MASKED(ALL, clone, 0, CLONE_THREAD, 0, SANITIZED ? 0 : EPERM),
+    ALWAYS(ALL, clone3, ENOSYS),
+    EQUAL(ALL & ~SANITIZED, prctl, 0, PR_SET_NAME, 0),
+    EQUAL(ALL & ~SANITIZED, prctl, 0, SET_VMA, EINVAL),
+    MASKED(ALL, prlimit64, 2, UINT64_MAX, 0, 0),
+    EQUAL(ALL, ioctl, 1, FIONREAD, 0),
+    EQUAL(ALL, ioctl, 1, FIONBIO, 0),
+    EQUAL(ALL, ioctl, 1, TIOCOUTQ, 0),
+    EQUAL(ALL, ioctl, 1, TCGETS, ENOTTY),
+    EQUAL(ALL & ~(EXPORTER | SCRIPT), socket, 0, AF_UNIX, 0),
+    EQUAL(DIALERS, socket, 0, AF_INET, 0),
+    EQUAL(DIALERS, socket, 0, AF_INET6, 0),
 #ifdef __x86_64__
     /* Its socket remains at exit, and the next worker replaces it. */
-    TESTED(SCRIPT | SHARDER, unlink, 0, ALWAYS, 0, EPERM),
+    ALWAYS(SCRIPT | SHARDER, unlink, EPERM),
 #endif
-    TESTED(SCRIPT | SHARDER, unlinkat, 0, ALWAYS, 0, EPERM),
+    ALWAYS(SCRIPT | SHARDER, unlinkat, EPERM),
     /* To look up names, and the network of a link-local address. */
-    TESTED(DIALERS, socket, 0, EQUAL, AF_NETLINK, 0),
-    TESTED(DIALERS, ioctl, 1, EQUAL, SIOCGIFINDEX, 0),
-    OPENING(openat, 2, ALL & ~EXPORTER),
+    EQUAL(DIALERS, socket, 0, AF_NETLINK, 0),
+    EQUAL(DIALERS, ioctl, 1, SIOCGIFINDEX, 0),
+    OPENING(ALL & ~EXPORTER, openat, 2),
 #ifdef __x86_64__
-    OPENING(open, 1, WRITERS | FRONTEND),
+    OPENING((WRITERS | FRONTEND) & ~SANITIZED, open, 1),
 #endif
     /* The exporter has no Landlock: forbid writing files and connecting. */
-    TESTED(EXPORTER, sendto, 3, NONE_OF, MSG_FASTOPEN, 0),
-    TESTED(EXPORTER, sendmsg, 2, NONE_OF, MSG_FASTOPEN, 0),
-    TESTED(EXPORTER, openat, 2, NONE_OF, O_ACCMODE | O_CREAT | O_TRUNC, 0),
-    TESTED(SANITIZED, prctl, 0, ALWAYS, 0, 0),
-    TESTED(SANITIZED, ptrace, 0, ALWAYS, 0, 0),
-    TESTED(SANITIZED, wait4, 0, ALWAYS, 0, 0),
+    MASKED(EXPORTER, sendto, 3, MSG_FASTOPEN, 0, 0),
+    MASKED(EXPORTER, sendmsg, 2, MSG_FASTOPEN, 0, 0),
+    MASKED(EXPORTER, openat, 2, O_ACCMODE | O_CREAT | O_TRUNC, 0, 0),
+    ALWAYS(SANITIZED, prctl, 0),
+    ALWAYS(SANITIZED, ptrace, 0),
+    ALWAYS(SANITIZED, wait4, 0),
 #ifdef __x86_64__
-    TESTED(SANITIZED, getdents, 0, ALWAYS, 0, 0),
-    TESTED(SANITIZED, open, 0, ALWAYS, 0, 0),
+    ALWAYS(SANITIZED, getdents, 0),
+    ALWAYS(SANITIZED, open, 0),
 #endif
 #undef OPENING
-#undef TESTED
+#undef TRUNCATING
+#undef EQUAL
+#undef ALWAYS
+#undef MASKED
 };
 #define CALLS (sizeof(calls) / sizeof(calls[0]))
+_Static_assert(CALLS < UINT8_MAX, "each rule has its own priority");
 
 static unsigned
 role_of(const struct settings *settings)
@@ -189,11 +228,10 @@ call_name(int number)
 static void
 on_refused(int number)
 {
-	static _Atomic uint64_t told[8];
+	static _Atomic uint64_t told[NEWEST_CALL / 64 + 1];
 	uint64_t bit = UINT64_C(1) << (number & 63);
 
-	if (number < 0 || number >= 512 ||
-	    (atomic_fetch_or(&told[number >> 6], bit) & bit) != 0)
+	if ((atomic_fetch_or(&told[number >> 6], bit) & bit) != 0)
 		return;
 	log_event(LOG_ERROR, "call_refused",
 	    "call=%s number=%d text=\"the sandbox of this worker does not "
@@ -201,23 +239,88 @@ on_refused(int number)
 	    call_name(number), number);
 }
 
-static enum status
-filter_calls(unsigned role, struct error *err)
+/* The kernel has skipped a call that has no rule. This sets its result. */
+static void
+on_trap(int number, siginfo_t *info, void *context)
 {
-	uint32_t self = (uint32_t)getpid();
-	struct syscall_rule rules[CALLS + 2];
-	size_t count = 0;
+	ucontext_t *interrupted = context;
+	int errnum = errno;
+
+	if (info->si_code != SYS_SECCOMP) {
+		(void)signal(number, SIG_DFL);
+		(void)raise(number);
+	} else if ((unsigned)info->si_syscall > NEWEST_CALL) {
+		RESULT(interrupted) = -ENOSYS;
+	} else {
+		on_refused(info->si_syscall);
+		RESULT(interrupted) = -EPERM;
+	}
+	errno = errnum;
+}
+
+static void
+add_rule(scmp_filter_ctx filter, const struct rule *rule)
+{
+	CHECK(seccomp_rule_add(filter,
+		  rule->errnum == 0 ? SCMP_ACT_ALLOW
+				    : SCMP_ACT_ERRNO(rule->errnum),
+		  rule->number, rule->mask != 0,
+		  SCMP_CMP(rule->argument, SCMP_CMP_MASKED_EQ, rule->mask,
+		      rule->value)) == 0);
+}
+
+static void
+add_rules(scmp_filter_ctx filter, unsigned role)
+{
+	struct rule self = {.mask = UINT32_MAX, .value = (uint32_t)getpid()};
+	struct rule unknown = {.errnum = ENOSYS};
 
 	for (size_t i = 0; i < CALLS; i++) {
-		if ((calls[i].roles & role) != 0)
-			rules[count++] = calls[i].rule;
+		if ((calls[i].roles & role) == 0)
+			continue;
+		add_rule(filter, &calls[i]);
+		CHECK(seccomp_syscall_priority(filter, calls[i].number,
+			  (uint8_t)(UINT8_MAX - i)) == 0);
 	}
 	/* abort() signals its own process. */
-	rules[count++] =
-	    (struct syscall_rule){SYS_tgkill, SYSCALL_EQUAL, 0, self, 0};
-	rules[count++] =
-	    (struct syscall_rule){SYS_kill, SYSCALL_EQUAL, 0, self, 0};
-	return syscall_filter_enter(rules, count, on_refused, err);
+	self.number = SYS_tgkill;
+	add_rule(filter, &self);
+	self.number = SYS_kill;
+	add_rule(filter, &self);
+	for (unknown.number = NEWEST_CALL + 1;
+	     unknown.number <= LAST_CALL_WITH_RULE; unknown.number++)
+		add_rule(filter, &unknown);
+	/* x32 gets none of the rules above, so its calls fail with ENOSYS. */
+	CHECK(seccomp_arch_add(filter, SCMP_ARCH_X32) == 0);
+	/* A tracer skips a call by changing its number to -1. */
+	CHECK(seccomp_attr_set(filter, SCMP_FLTATR_API_TSKIP, 1) == 0);
+	unknown.number = -1;
+	add_rule(filter, &unknown);
+}
+
+/* Applies to all threads. Returns 0, or a negative errno. */
+static int
+filter_calls(unsigned role)
+{
+	struct sigaction action = {
+	    .sa_sigaction = on_trap, .sa_flags = SA_SIGINFO};
+	scmp_filter_ctx filter = seccomp_init(SCMP_ACT_TRAP);
+	int result;
+
+	CHECK(filter != NULL);
+	CHECK(sigaction(SIGSYS, &action, NULL) == 0);
+	CHECK(seccomp_attr_set(
+		  filter, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_ERRNO(EPERM)) == 0);
+	CHECK(seccomp_attr_set(filter, SCMP_FLTATR_API_SYSRAWRC, 1) == 0);
+	add_rules(filter, role);
+	result = seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1);
+	/* Otherwise the kernel may turn on a slow Spectre mitigation. */
+	if (result == 0)
+		result = seccomp_attr_set(filter, SCMP_FLTATR_CTL_SSB, 1);
+	if (result == 0)
+		result = seccomp_load(filter);
+	seccomp_release(filter);
+	return result;
 }
 
 /*
@@ -330,7 +433,7 @@ sandbox_enter(const struct settings *settings)
 	static const struct rlimit no_core = {NO_CORE, NO_CORE};
 	unsigned role = role_of(settings);
 	unsigned version;
-	struct error err;
+	int result;
 
 	if (role == 0)
 		return;
@@ -342,7 +445,8 @@ sandbox_enter(const struct settings *settings)
 		: (role & WRITERS) != 0   ? PROCESS_WORKER
 					  : PROCESS_FRONTEND,
 	    version);
-	if (filter_calls(role, &err) != STATUS_OK)
-		log_event(
-		    LOG_WARN, "not_restricted", "reason=\"%s\"", err.text);
+	result = filter_calls(role);
+	if (result != 0)
+		log_event(LOG_WARN, "not_restricted", "reason=\"seccomp: %s\"",
+		    strerror(-result));
 }

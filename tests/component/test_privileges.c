@@ -617,6 +617,48 @@ rank_tells_what_a_process_may_ask(void)
 	scratch_deinit(&scratch);
 }
 
+static bool
+fails_with(long number, int errnum)
+{
+	return syscall(number, -1L, 0L, 0L, 0L, 0L, 0L) == -1 &&
+	    errno == errnum;
+}
+
+static bool
+newer_calls_are_missing(void)
+{
+	sigset_t all;
+
+	/* futex_waitv(), a number without a rule, and getpid() of x32. */
+	if (!fails_with(449, EPERM) || !fails_with(600, ENOSYS) ||
+	    !fails_with(0x40000027, ENOSYS))
+		return false;
+	/* A call that is refused by a signal would now kill the process. */
+	CHECK(sigfillset(&all) == 0);
+	CHECK(sigprocmask(SIG_BLOCK, &all, NULL) == 0);
+	for (long number = 450; number < 512; number++)
+		if (!fails_with(number, ENOSYS))
+			return false;
+	return fails_with(SYS_clone3, ENOSYS) && fails_with(-1, ENOSYS);
+}
+
+static void
+newer_calls_fail_as_on_an_older_kernel(void)
+{
+	int listening = begin();
+	int status;
+	pid_t pid = fork();
+
+	if (pid == 0) {
+		enter("http");
+		_exit(!newer_calls_are_missing());
+	}
+	CU_ASSERT_EQUAL_FATAL(waitpid(pid, &status, 0), pid);
+	CU_ASSERT_EQUAL(status, 0);
+	close(listening);
+	scratch_deinit(&scratch);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -624,6 +666,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(each_role_may_do_what_it_is_for),
 	    SUITE_CASE(refused_call_is_named_in_the_log_once),
 	    SUITE_CASE(rank_tells_what_a_process_may_ask),
+	    SUITE_CASE(newer_calls_fail_as_on_an_older_kernel),
 	};
 
 	log_open("test", LOG_ERROR);

@@ -59,6 +59,10 @@ for package; do
 		need_header "PCRE2 10.30 or later" pcre2.h 'PCRE2_MINOR >= 30' \
 		    -DPCRE2_CODE_UNIT_WIDTH=8
 		;;
+	libseccomp-dev)
+		need_header "libseccomp 2.5 or later" seccomp.h \
+		    'SCMP_VER_MAJOR * 100 + SCMP_VER_MINOR >= 205'
+		;;
 	libjansson-dev)
 		need_header "jansson 2.13 or later" jansson.h \
 		    'JANSSON_VERSION_HEX >= 0x020d00'
