@@ -90,6 +90,9 @@ for package; do
 		need_header "Lua 5.1" lua5.1/lua.h 'LUA_VERSION_NUM == 501'
 		need_archive "the static library of Lua 5.1" liblua5.1.a
 		;;
+	lua-bitop-dev)
+		need_archive "the static library of Lua BitOp" liblua5.1-bitop.a
+		;;
 	libcunit1-dev) need_header "CUnit 2.1 or later" CUnit/CUnit.h ;;
 	python3) want_program "Python 3.10 or later" python3 ;;
 	curl) want_program curl curl ;;

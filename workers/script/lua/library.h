@@ -11,7 +11,6 @@
 
 struct lua_State;
 
-void library_open_bit(struct lua_State *lua);
 void library_open_cjson(struct lua_State *lua);
 void library_open_cmsgpack(struct lua_State *lua);
 void library_open_os(struct lua_State *lua);

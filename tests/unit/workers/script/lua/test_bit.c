@@ -39,6 +39,10 @@ hex_has_as_many_digits_as_wanted(void)
 	CU_ASSERT_TRUE(lua_holds("bit.tohex(0xabcd, -4) == 'ABCD'"));
 	CU_ASSERT_TRUE(lua_holds("bit.tohex(1, 0) == ''"));
 	CU_ASSERT_TRUE(lua_holds("bit.tohex(10, -2^31) == '0000000A'"));
+	CU_ASSERT_TRUE(lua_holds("bit.tohex(10, 3 * 2^31) == '0000000A'"));
+	CU_ASSERT_TRUE(lua_holds("bit.tohex(10, 2^31 - 0.25) == '0000000A'"));
+	CU_ASSERT_TRUE(lua_holds("bit.tohex(10, '0x80000000') == '0000000A'"));
+	CU_ASSERT_TRUE(lua_holds("not pcall(bit.tohex, 10, nil)"));
 }
 
 int
