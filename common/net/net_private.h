@@ -1,8 +1,8 @@
 /*
  * net_private - a stream and the set of all streams. net.c works on the set,
  * listener.c accepts, stream.c receives and sends, and cipher.c encrypts. Each
- * stream_*.c adds one optional feature, which its header describes. Together
- * they exceed the limit of a file.
+ * stream_*.c builds one feature on stream.c, such as timeouts or spooling.
+ * Together they exceed the limit of a file.
  */
 #ifndef COMMON_NET_NET_PRIVATE_H
 #define COMMON_NET_NET_PRIVATE_H
@@ -240,6 +240,12 @@ void hold_release(struct stream *stream);
 /* The callback of `hold_timer`; `context` is the net. */
 void hold_on_timer(void *context);
 
+static inline uint64_t
+stream_silence_ms(const struct stream *stream)
+{
+	return loop_now_ms(stream->net->loop) - stream->active_ms;
+}
+
 static inline bool
 stream_has_sources(const struct stream *stream)
 {
@@ -253,6 +259,9 @@ struct buffer *sources_output(struct stream *stream);
 void sources_advance(struct stream *stream);
 
 void sources_close(struct stream *stream);
+
+/* Restarts the measurement of how fast a request arrives. */
+void stream_mark_rest(struct stream *stream, uint64_t now_ms);
 
 /* Returns true for a source of stream_shared.h. */
 bool source_is_shared(const struct stream_source *source);

@@ -8,10 +8,11 @@ $(call library,frontend/http,\
     message/http_route_table.c message/http_target.c message/http_ttl.c \
     reads/http_elements.c reads/http_groups.c reads/http_list.c \
     reads/http_search.c reads/http_shards.c reads/http_sizes.c \
-    reads/http_watch.c writes/http_batch.c writes/http_collection.c \
-    writes/http_edit.c writes/http_edit_body.c writes/http_json.c \
-    writes/http_pending.c writes/http_put.c writes/http_staged.c \
-    writes/http_sweep.c writes/http_value.c writes/http_write_body.c,\
+    reads/http_watch.c \
+    writes/http_batch.c writes/http_collection.c writes/http_edit.c \
+    writes/http_edit_body.c writes/http_json.c writes/http_pending.c \
+    writes/http_put.c writes/http_staged.c writes/http_sweep.c \
+    writes/http_value.c writes/http_write_body.c,\
     frontend/core,\
     -lhttp_parser -ljansson)
 $(call unit_tests,frontend/http,\

@@ -1,6 +1,7 @@
 /*
- * session_private - how a session goes from state to state. session.c creates
- * and closes it, session_requests.c runs its requests, queued_reads.c the reads
+ * session_private - how a session goes from state to state. session.c pauses
+ * and wakes it, and the other files build on that: session_accept.c creates and
+ * closes it, session_requests.c runs its requests, queued_reads.c the reads
  * between its writes, session_turns.c makes it yield, session_stop.c closes it
  * in a shutdown, and session_handover.c passes it on. Together they exceed the
  * limit of a file.
