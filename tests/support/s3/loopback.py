@@ -29,6 +29,16 @@ class QuietHandler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(content)
 
 
+class RawHandler(QuietHandler):
+    """Writes the mock, which is bytes, without reading a request's body."""
+
+    def do_GET(self) -> None:
+        self.wfile.write(self.server.mock)
+        self.close_connection = True
+
+    do_PUT = do_POST = do_GET
+
+
 def serve(test: unittest.TestCase, handler: type[QuietHandler],
           mock: object) -> int:
     """Serves until the end of the test, and returns the port."""

@@ -41,6 +41,7 @@ def error(status: int, code: str, more: str = "") -> Reply:
 
 class Handler(QuietHandler):
     def handle(self) -> None:
+        self.server.mock.clients.append(self.client_address)
         with contextlib.suppress(OSError):
             super().handle()
             if self.server.mock.ca_file:
@@ -215,6 +216,7 @@ class MockS3(Bucket):
                      token expires (issuer.py)
     encryption       by key, the headers of server-side encryption
     has_kms          if false, those headers are ignored
+    clients          the address of each connection
     header_names     of all requests
     signers          the access keys of all requests
     """
@@ -230,6 +232,7 @@ class MockS3(Bucket):
         self.token_ends: dict[str, int] = {}
         self.encryption: dict[str, dict[str, str]] = {}
         self.has_kms = True
+        self.clients: list[tuple[str, int]] = []
         self.header_names: set[str] = set()
         self.signers: set[str] = set()
         self.ahead_s = 0
