@@ -1,4 +1,4 @@
-# In kvstore's source, make docs generates this file from config/schema.def.
+# make docs generates this file from common/worker/schema.def in the source.
 #
 # kvstore's configuration: every setting with its default. Remove or comment
 # out the settings that you do not change, so that releases that lack them can

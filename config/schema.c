@@ -11,9 +11,10 @@
 #include "config/value.h"
 
 static const struct schema_key keys[CONFIG_KEY_COUNT] = {
-#define CONFIG_KEY(name, type, path, flag, text, least, most, words, help) \
+#define CONFIG_KEY(                                                      \
+    name, type, path, flag, text, least, most, words, roles, live, help) \
 	{CONFIG_TYPE_##type, path, flag, text, least, most, words, help},
-#include "config/schema.def"
+#include "common/worker/schema.def"
 #undef CONFIG_KEY
 };
 

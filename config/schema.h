@@ -1,8 +1,9 @@
 /*
  * schema - which settings exist: names, types, defaults, bounds.
  *
- * The table itself is schema.def. A setting has one path in the YAML file,
- * one environment variable and, for the common ones, one flag.
+ * The table itself is common/worker/schema.def, since workers read settings by
+ * its keys. A setting has one path in the YAML file, one environment variable
+ * and, for the common ones, one flag.
  */
 #ifndef CONFIG_SCHEMA_H
 #define CONFIG_SCHEMA_H
@@ -11,13 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum config_key {
-#define CONFIG_KEY(name, type, path, flag, text, least, most, words, help) \
-	CONFIG_##name,
-#include "config/schema.def"
-#undef CONFIG_KEY
-	CONFIG_KEY_COUNT,
-};
+#include "common/worker/config_key.h"
 
 enum config_type {
 	CONFIG_TYPE_TEXT,

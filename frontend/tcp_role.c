@@ -44,8 +44,8 @@
 static unsigned
 listening_port(const struct settings *settings)
 {
-	return settings_has(settings, "listen_fd")
-	    ? host_local_port((int)settings_u64(settings, "listen_fd"))
+	return settings_has(settings, DERIVED_LISTEN_FD)
+	    ? host_local_port((int)settings_u64(settings, DERIVED_LISTEN_FD))
 	    : 0;
 }
 
@@ -79,19 +79,20 @@ apply_settings(struct tcp_shared *tcp, struct net_options *options)
 	const struct settings *settings = tcp->front->settings;
 	const struct front_limits *limits = &tcp->front->limits;
 
-	resp_number_set_format(settings_string(settings, "number_format"));
+	resp_number_set_format(
+	    settings_string(settings, CONFIG_TCP_NUMBER_FORMAT));
 	tcp->server = (struct tcp_server){
 	    .settings = settings,
 	    .version = KVSTORE_VERSION,
-	    .access = settings_string(settings, "access"),
-	    .node_id = settings_string(settings, "node_id"),
-	    .store_id = settings_string(settings, "store_id"),
+	    .access = settings_string(settings, CONFIG_ACCESS),
+	    .node_id = settings_string(settings, CONFIG_NODE_ID),
+	    .store_id = settings_string(settings, DERIVED_STORE_ID),
 	    .run_id = tcp->run_id,
 	    .tcp_port = listening_port(settings),
 	    .databases = limits->databases,
 	    .refuses_cross_slot =
-		strcmp(settings_string(settings, "cross_slot"), "refuse") == 0,
-	    .has_lua = settings_u64(settings, "scripts") > 0,
+		settings_is(settings, CONFIG_CROSS_SLOT, "refuse"),
+	    .has_lua = settings_u64(settings, CONFIG_SCRIPT_WORKERS) > 0,
 	    .key_bytes_max = limits->key_bytes_max,
 	    .value_bytes_max = limits->value_bytes_max,
 	    .payload_bytes_max = front_command_bytes_max(tcp->front),
@@ -121,7 +122,8 @@ static void *
 tcp_open(struct front *front, struct net_options *options)
 {
 	struct tcp_shared *tcp = mem_new(sizeof(*tcp));
-	const char *directory = settings_string(front->settings, "runtime_dir");
+	const char *directory =
+	    settings_string(front->settings, CONFIG_RUNTIME_DIR);
 	uint8_t id[20];
 
 	random_fill(id, sizeof(id));
@@ -135,14 +137,15 @@ tcp_open(struct front *front, struct net_options *options)
 	tcp->store.lookups = &front->tally.lookups;
 	front->pause_page = pause_page_open(directory);
 	front->worker_page = worker_page_open(
-	    directory, settings_string(front->settings, "name"));
+	    directory, settings_string(front->settings, DERIVED_NAME));
 	tcp->resp = resp_worker_open(tcp);
 	resp_parameters_load(tcp->resp);
 	front->messages = messages_create(front, resp_on_message, tcp->resp);
 	messages_share_subscriptions(front->messages);
 	front->reservations = reservations_create(front, on_keys_free, tcp);
 	tcp->scripts = script_client_create(tcp);
-	tcp->cluster = cluster_map_create(front, "cluster_addr");
+	tcp->cluster =
+	    cluster_map_create(front, DERIVED_CLUSTER_ADDR, "cluster_addr");
 	tcp->sentinel = sentinel_create(tcp);
 	options->output_bytes_high = OUTPUT_BYTES_HIGH;
 	options->output_bytes_max = CLIENT_REPLIES_BYTES_MAX;

@@ -6,7 +6,7 @@ $(call library,supervisor,\
     node/reload.c node/reload_outcome.c \
     output/log_relay.c output/notify.c \
     plan/configuration.c plan/file_copies.c plan/named_files.c plan/plan.c \
-    plan/plan_addresses.c plan/roles.c \
+    plan/roles.c \
     resources/data_directory.c resources/data_files.c resources/listen.c \
     resources/runtime_directory.c resources/socket_file.c \
     workers/child.c workers/count_request.c workers/handover.c \

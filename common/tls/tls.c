@@ -336,6 +336,12 @@ tls_file_state(const struct tls *tls, enum tls_file file)
 	    .refusal = refusal->code != STATUS_OK ? refusal->text : NULL};
 }
 
+enum tls_use
+tls_purpose(const struct tls *tls)
+{
+	return tls->files.use;
+}
+
 uint64_t
 tls_end_s(const struct tls *tls)
 {

@@ -96,6 +96,8 @@ void tls_replace(struct tls *previous, struct tls *next);
 
 struct tls_file_state tls_file_state(const struct tls *tls, enum tls_file file);
 
+enum tls_use tls_purpose(const struct tls *tls);
+
 /*
  * When peers will refuse what is in use, in seconds since 1970; and what is
  * wrong with it already, NULL if nothing.

@@ -79,11 +79,12 @@ enum status
 tls_port_open(const struct settings *settings, struct net_options *options,
     struct tls **out, struct error *err)
 {
-	const char *authority = settings_string(settings, "tls_authority");
 	const struct tls_files files = {
-	    .certificate = settings_string(settings, "tls_certificate"),
-	    .key = settings_string(settings, "tls_key"),
-	    .authority = authority[0] != '\0' ? authority : NULL,
+	    .certificate =
+		settings_string(settings, CONFIG_PORT_TLS_CERTIFICATE),
+	    .key = settings_string(settings, CONFIG_PORT_TLS_KEY),
+	    .authority =
+		settings_string_or(settings, CONFIG_PORT_TLS_AUTHORITY, NULL),
 	    .use = TLS_SERVER,
 	};
 

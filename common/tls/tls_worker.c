@@ -5,10 +5,13 @@
 #include "common/tls/tls.h"
 #include "common/worker/accepted_files.h"
 
-static const char *const keys[TLS_FILE_COUNT] = {
-    [TLS_CERTIFICATE] = "tls_certificate",
-    [TLS_KEY] = "tls_key",
-    [TLS_AUTHORITY] = "tls_authority",
+/* In the order of enum tls_file. A client has only an authority. */
+static const enum config_key keys[][TLS_FILE_COUNT] = {
+    [TLS_NODES] = {CONFIG_TLS_CERTIFICATE, CONFIG_TLS_KEY,
+	CONFIG_TLS_AUTHORITY},
+    [TLS_SERVER] = {CONFIG_PORT_TLS_CERTIFICATE, CONFIG_PORT_TLS_KEY,
+	CONFIG_PORT_TLS_AUTHORITY},
+    [TLS_CLIENT] = {[TLS_AUTHORITY] = CONFIG_SHARDS_TLS_AUTHORITY},
 };
 
 /* The certificate stays in use, but the other side refuses it. */
@@ -25,7 +28,7 @@ report_files(const struct tls *tls)
 	for (enum tls_file i = 0; i < TLS_FILE_COUNT; i++) {
 		struct tls_file_state state = tls_file_state(tls, i);
 		const struct accepted_file file = {
-		    .key = keys[i], .path = state.path};
+		    .key = keys[tls_purpose(tls)][i], .path = state.path};
 
 		if (i == TLS_CERTIFICATE && state.refusal == NULL &&
 		    has_expired(tls))
@@ -46,8 +49,8 @@ tls_worker_open(
 	enum status status;
 
 	for (enum tls_file i = 0; i < TLS_FILE_COUNT; i++) {
-		const struct accepted_file file = {
-		    .key = keys[i], .path = tls_files_path(files, i)};
+		const struct accepted_file file = {.key = keys[files->use][i],
+		    .path = tls_files_path(files, i)};
 
 		if (file.path != NULL &&
 		    accepted_files_find(&file, &copies[i]) &&
@@ -67,7 +70,8 @@ tls_worker_open(
 enum status
 tls_worker_refresh(struct tls *tls, bool *is_new, struct error *err)
 {
-	const struct accepted_file authority = {.key = keys[TLS_AUTHORITY],
+	const struct accepted_file authority = {
+	    .key = keys[tls_purpose(tls)][TLS_AUTHORITY],
 	    .path = tls_file_state(tls, TLS_AUTHORITY).path};
 	enum status status = tls_refresh(tls, is_new, err);
 

@@ -1,7 +1,7 @@
 /*
- * tls_worker - TLS with the files of a worker's settings `tls_certificate`,
- * `tls_key` and `tls_authority`. It starts from their last accepted contents,
- * and reports what it accepts and refuses (common/worker/accepted_files.h).
+ * tls_worker - TLS with the certificate, key and CA that a worker's settings
+ * name. It starts from their last accepted contents, and reports what it
+ * accepts and refuses (common/worker/accepted_files.h).
  *
  * Threads  None inside.
  */

@@ -47,11 +47,11 @@ clear_entry(size_t index)
 
 /* Adds the entry if it is missing, and empties it if it has another path. */
 static size_t
-find_entry(const char *key, const char *path)
+find_entry(enum config_key key, const char *path)
 {
 	size_t i = 0;
 
-	while (paths[i] != NULL && strcmp(report.files[i].key, key) != 0) {
+	while (paths[i] != NULL && report.files[i].key != key) {
 		i++;
 		CHECK(i < FILE_REPORT_FILES_MAX);
 	}
@@ -59,7 +59,8 @@ find_entry(const char *key, const char *path)
 		return i;
 	clear_entry(i);
 	paths[i] = mem_dup_string(path);
-	snprintf(report.files[i].key, FILE_REPORT_KEY_BYTES, "%s", key);
+	report.files[i].key = key;
+	report.files[i].is_used = true;
 	is_reported = false;
 	return i;
 }
@@ -83,16 +84,11 @@ static void
 take_copies(const struct settings *settings, struct slice copies)
 {
 	struct slice content;
-	struct slice name;
+	uint32_t key;
 
-	while (sized_take(&copies, &name) && sized_take(&copies, &content)) {
-		char key[FILE_REPORT_KEY_BYTES];
-
-		snprintf(key, sizeof(key), "%.*s", (int)name.size,
-		    (const char *)name.data);
+	while (u32_take(&copies, &key) && sized_take(&copies, &content))
 		set_content(
 		    find_entry(key, settings_string(settings, key)), content);
-	}
 }
 
 void
@@ -103,9 +99,9 @@ accepted_files_open(const struct settings *settings)
 	int fd;
 
 	is_open = true;
-	if (!settings_has(settings, "copies_fd"))
+	if (!settings_has(settings, DERIVED_COPIES_FD))
 		return;
-	fd = (int)settings_u64(settings, "copies_fd");
+	fd = (int)settings_u64(settings, DERIVED_COPIES_FD);
 	if (memory_file_read(fd, &copies, &err) == STATUS_OK)
 		take_copies(settings, buffer_slice(&copies));
 	else

@@ -5,8 +5,8 @@
  * The worker reports both to the supervisor, which keeps copies and gives them
  * to the next process (supervisor/plan/file_copies.h). So a worker that finds
  * a broken file at its start uses what its predecessor used. A file is
- * identified by the key of the worker's setting, such as "tls_key". Content
- * that was accepted under another path is not used.
+ * identified by the key of the worker's setting. Content that was accepted
+ * under another path is not used.
  *
  * Before accepted_files_open(), as in a program that is no worker, nothing is
  * kept or reported.
@@ -21,11 +21,12 @@
 
 #include "common/base/buffer.h"
 #include "common/base/status.h"
+#include "common/worker/config_key.h"
 
 struct settings;
 
 struct accepted_file {
-	const char *key;
+	enum config_key key;
 	const char *path;
 	/* For accepted_files_read() and accepted_files_read_copy(): */
 	size_t bytes_max;
@@ -35,7 +36,7 @@ struct accepted_file {
 	void *context;
 };
 
-/* Takes the copies in `copies_fd`, if the settings have it, and closes it. */
+/* Takes the copies in COPIES_FD, if the settings have it, and closes it. */
 void accepted_files_open(const struct settings *settings);
 void accepted_files_close(void);
 

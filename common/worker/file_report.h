@@ -15,12 +15,12 @@
 
 /* The replicator has the most: certificate, key, CA, members and password. */
 #define FILE_REPORT_FILES_MAX 5
-#define FILE_REPORT_KEY_BYTES 24
 /* Of any file that a setting names. */
 #define FILE_REPORT_CONTENT_BYTES_MAX (16u << 20)
 
 struct file_verdict {
-	char key[FILE_REPORT_KEY_BYTES]; /* of the worker's setting; "": none */
+	uint32_t key; /* the enum config_key of the worker's setting */
+	uint8_t is_used;
 	uint64_t hash; /* hash64() of the content in use */
 	uint8_t has_content; /* which a successor would need */
 	char refusal[ERROR_TEXT_BYTES_MAX]; /* "": the file is accepted */

@@ -7,8 +7,6 @@
 #include "common/worker/settings.h"
 #include "common/codec/secret_line.h"
 
-#define TEXT_KEY "first_password"
-#define FILE_KEY "first_password_file"
 #define FILE_BYTES_MAX 4096u
 
 struct reading {
@@ -19,8 +17,8 @@ struct reading {
 bool
 password_setting_is_given(const struct settings *settings)
 {
-	return settings_has(settings, TEXT_KEY) ||
-	    settings_has(settings, FILE_KEY);
+	return settings_has(settings, CONFIG_PASSWORD) ||
+	    settings_has(settings, CONFIG_PASSWORD_FILE);
 }
 
 static enum status
@@ -54,17 +52,19 @@ password_setting_read(
     const struct settings *settings, struct buffer *out, struct error *err)
 {
 	struct reading reading = {.out = out};
-	struct accepted_file file = {.key = FILE_KEY,
+	struct accepted_file file = {.key = CONFIG_PASSWORD_FILE,
 	    .bytes_max = FILE_BYTES_MAX,
 	    .parse = parse_file,
 	    .context = &reading};
 
-	if (settings_has(settings, TEXT_KEY)) {
-		buffer_append_slice(
-		    out, slice_of_string(settings_string(settings, TEXT_KEY)));
+	if (settings_has(settings, CONFIG_PASSWORD)) {
+		buffer_append_slice(out,
+		    slice_of_string(
+			settings_string(settings, CONFIG_PASSWORD)));
 		return check_password(out, err);
 	}
-	reading.path = file.path = settings_string(settings, FILE_KEY);
+	reading.path = file.path =
+	    settings_string(settings, CONFIG_PASSWORD_FILE);
 	if (accepted_files_read(&file, err) == STATUS_OK ||
 	    accepted_files_read_copy(&file))
 		return STATUS_OK;

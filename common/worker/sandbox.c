@@ -181,9 +181,7 @@ _Static_assert(CALLS < UINT8_MAX, "each rule has its own priority");
 static unsigned
 role_of(const struct settings *settings)
 {
-	const char *name = settings_has(settings, "role")
-	    ? settings_string(settings, "role")
-	    : "";
+	const char *name = settings_string_or(settings, DERIVED_ROLE, "");
 
 	for (size_t i = 0; i < sizeof(roles) / sizeof(roles[0]); i++) {
 		if (strcmp(roles[i].name, name) == 0)
@@ -348,17 +346,18 @@ restrict_writers(
 	};
 
 	for (size_t i = 0; i < PARTS; i++) {
-		path_join(
-		    paths[i], settings_string(settings, "data_dir"), parts[i]);
+		path_join(paths[i], settings_string(settings, CONFIG_DATA_DIR),
+		    parts[i]);
 		folders[i] = paths[i];
 	}
-	folders[PARTS] = settings_string(settings, "runtime_dir");
+	folders[PARTS] = settings_string(settings, CONFIG_RUNTIME_DIR);
 	/* The archiver notices when another disk is mounted there. */
-	if (settings_has(settings, "archive")) {
-		path_around(outside, settings_string(settings, "archive"));
+	if (settings_has(settings, CONFIG_ARCHIVE)) {
+		path_around(outside, settings_string(settings, CONFIG_ARCHIVE));
 		folders[options.folder_count++] = outside;
-	} else if (settings_has(settings, "rdb_file")) {
-		path_around(outside, settings_string(settings, "rdb_file"));
+	} else if (settings_has(settings, CONFIG_RDB_FILE)) {
+		path_around(
+		    outside, settings_string(settings, CONFIG_RDB_FILE));
 		folders[options.folder_count++] = outside;
 	}
 	return landlock_enter(&options, err);
@@ -380,8 +379,8 @@ restrict_frontend(
 	int fd;
 
 	snprintf(name, sizeof(name), "%s.metrics",
-	    settings_string(settings, "name"));
-	path_join(path, settings_string(settings, "runtime_dir"), name);
+	    settings_string(settings, DERIVED_NAME));
+	path_join(path, settings_string(settings, CONFIG_RUNTIME_DIR), name);
 	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
 	if (fd >= 0)
 		close(fd);
@@ -396,10 +395,11 @@ restrict_indexer(const struct settings *settings, struct error *err)
 	const char *folders[] = {runtime, data};
 	struct landlock_options options = {.folders = folders};
 
-	path_join(
-	    runtime, settings_string(settings, "runtime_dir"), STORE_INDEX);
+	path_join(runtime, settings_string(settings, CONFIG_RUNTIME_DIR),
+	    STORE_INDEX);
 	/* A rule for something that is no directory would fail all rules. */
-	path_join(data, settings_string(settings, "data_dir"), STORE_INDEX "/");
+	path_join(
+	    data, settings_string(settings, CONFIG_DATA_DIR), STORE_INDEX "/");
 	options.folder_count = path_exists(data) ? 2 : 1;
 	return landlock_enter(&options, err);
 }

@@ -19,9 +19,24 @@ struct setting {
 
 struct settings {
 	struct arena arena; /* the strings */
+	const char *values[DERIVED_KEY_END]; /* NULL: absent */
 	size_t count;
 	struct setting list[SETTINGS_COUNT_MAX];
 };
+
+static const char *const names[DERIVED_KEY_END] = {
+#define CONFIG_KEY(name, type, path, ...) [CONFIG_##name] = path,
+#define DERIVED(name, ...) [DERIVED_##name] = #name,
+#include "common/worker/schema.def"
+#include "common/worker/derived.def"
+};
+
+const char *
+settings_name(enum config_key key)
+{
+	CHECK(key < DERIVED_KEY_END && key != CONFIG_KEY_COUNT);
+	return names[key];
+}
 
 static bool
 key_is_valid(struct slice key)
@@ -36,16 +51,17 @@ key_is_valid(struct slice key)
 }
 
 void
-settings_add(struct buffer *text, const char *key, const char *format, ...)
+settings_add_named(
+    struct buffer *text, const char *name, const char *format, ...)
 {
 	char *value;
 	va_list arguments;
 
-	CHECK(key_is_valid(slice_of_string(key)));
+	CHECK(key_is_valid(slice_of_string(name)));
 	va_start(arguments, format);
 	CHECK(vasprintf(&value, format, arguments) >= 0);
 	va_end(arguments);
-	buffer_printf(text, "%s=", key);
+	buffer_printf(text, "%s=", name);
 	for (const char *c = value; *c != '\0'; c++) {
 		if (*c == '\n')
 			buffer_append(text, "\\n", 2);
@@ -134,6 +150,10 @@ settings_parse(struct slice text, struct settings **out, struct error *err)
 		if (line_parse(settings, line, err) != STATUS_OK)
 			goto fail;
 	}
+	for (enum config_key key = 0; key < DERIVED_KEY_END; key++)
+		if (key != CONFIG_KEY_COUNT)
+			settings->values[key] =
+			    value_find(settings, names[key]);
 	*out = settings;
 	return STATUS_OK;
 fail:
@@ -141,34 +161,85 @@ fail:
 	return err->code;
 }
 
-bool
-settings_has(const struct settings *settings, const char *key)
+static const char *
+require(const char *value, const char *name)
 {
-	return value_find(settings, key) != NULL;
-}
-
-const char *
-settings_string(const struct settings *settings, const char *key)
-{
-	const char *value = value_find(settings, key);
-
 	if (value == NULL)
-		check_failed(key, "settings: this key is missing", 0);
+		check_failed(name, "settings: this key is missing", 0);
 	return value;
 }
 
-uint64_t
-settings_u64(const struct settings *settings, const char *key)
+static uint64_t
+require_u64(const char *value, const char *name)
 {
-	const char *value = settings_string(settings, key);
 	char *end;
 	uint64_t number;
 
 	errno = 0;
-	number = strtoull(value, &end, 10);
+	number = strtoull(require(value, name), &end, 10);
 	if (!isdigit((unsigned char)*value) || *end != '\0' || errno != 0)
-		check_failed(key, "settings: the value is not a number", 0);
+		check_failed(name, "settings: the value is not a number", 0);
 	return number;
+}
+
+bool
+settings_has(const struct settings *settings, enum config_key key)
+{
+	return settings->values[key] != NULL;
+}
+
+const char *
+settings_string(const struct settings *settings, enum config_key key)
+{
+	return require(settings->values[key], names[key]);
+}
+
+uint64_t
+settings_u64(const struct settings *settings, enum config_key key)
+{
+	return require_u64(settings->values[key], names[key]);
+}
+
+const char *
+settings_string_or(
+    const struct settings *settings, enum config_key key, const char *absent)
+{
+	return settings_has(settings, key) ? settings->values[key] : absent;
+}
+
+uint64_t
+settings_u64_or(
+    const struct settings *settings, enum config_key key, uint64_t absent)
+{
+	if (!settings_has(settings, key))
+		return absent;
+	return settings_u64(settings, key);
+}
+
+bool
+settings_is(
+    const struct settings *settings, enum config_key key, const char *word)
+{
+	return settings_has(settings, key) &&
+	    strcmp(settings->values[key], word) == 0;
+}
+
+bool
+settings_has_named(const struct settings *settings, const char *name)
+{
+	return value_find(settings, name) != NULL;
+}
+
+const char *
+settings_named_string(const struct settings *settings, const char *name)
+{
+	return require(value_find(settings, name), name);
+}
+
+uint64_t
+settings_named_u64(const struct settings *settings, const char *name)
+{
+	return require_u64(value_find(settings, name), name);
 }
 
 void

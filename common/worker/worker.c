@@ -5,7 +5,6 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -159,9 +158,8 @@ settings_receive(struct worker *worker, struct error *err)
 	status = settings_parse(message.payload, &worker->settings, err);
 	if (status != STATUS_OK)
 		return status;
-	if (!settings_has(worker->settings, "server_version") ||
-	    strcmp(settings_string(worker->settings, "server_version"),
-		KVSTORE_VERSION) != 0)
+	if (!settings_is(
+		worker->settings, DERIVED_SERVER_VERSION, KVSTORE_VERSION))
 		return error_set(err, STATUS_VERSION,
 		    "the server is not of release " KVSTORE_VERSION
 		    ": install all programs, and restart the node");
@@ -211,15 +209,16 @@ metrics_show(struct worker *worker)
 	struct error err;
 	int fd;
 
-	if (worker->shows_metrics || !settings_has(settings, "metrics_fd"))
+	if (worker->shows_metrics ||
+	    !settings_has(settings, DERIVED_METRICS_FD))
 		return;
-	fd = (int)settings_u64(settings, "metrics_fd");
+	fd = (int)settings_u64(settings, DERIVED_METRICS_FD);
 	if (has_former_process(fd))
 		return;
 	worker->shows_metrics = true;
 	if (metrics_publish(fd, &err) != STATUS_OK ||
-	    metrics_publish_rest(
-		settings_string(settings, "runtime_dir"), &err) != STATUS_OK)
+	    metrics_publish_rest(settings_string(settings, CONFIG_RUNTIME_DIR),
+		&err) != STATUS_OK)
 		log_event(
 		    LOG_WARN, "metrics_not_shown", "reason=\"%s\"", err.text);
 }
@@ -229,14 +228,16 @@ find_log_level(const struct settings *settings)
 {
 	enum log_level least = LOG_INFO;
 
-	CHECK(log_level_find(settings_string(settings, "log_level"), &least));
+	CHECK(log_level_find(
+	    settings_string(settings, CONFIG_LOG_LEVEL), &least));
 	return least;
 }
 
 void
 worker_spill_buffers(const struct settings *settings)
 {
-	if (!spill_enable_in_one_file(settings_string(settings, "data_dir"),
+	if (!spill_enable_in_one_file(
+		settings_string(settings, CONFIG_DATA_DIR),
 		memory_budget(BUDGET_LARGE_BUFFERS, SIZE_MAX)))
 		log_event(LOG_WARN, "spill_unavailable", "reason=\"%s\"",
 		    strerror(errno));
@@ -245,8 +246,9 @@ worker_spill_buffers(const struct settings *settings)
 static void
 set_memory_share(const struct settings *settings)
 {
-	if (settings_has(settings, "memory_bytes"))
-		memory_budget_set_share(settings_u64(settings, "memory_bytes"));
+	if (settings_has(settings, DERIVED_MEMORY_BYTES))
+		memory_budget_set_share(
+		    settings_u64(settings, DERIVED_MEMORY_BYTES));
 	mem_tune();
 	spill_set_budget(sandbox_is_for_start(settings)
 		? spill_default_budget()
@@ -263,14 +265,14 @@ worker_open(struct worker *worker, struct error *err)
 	if (status != STATUS_OK)
 		return status;
 	set_memory_share(worker->settings);
-	log_open(settings_string(worker->settings, "name"),
+	log_open(settings_string(worker->settings, DERIVED_NAME),
 	    find_log_level(worker->settings));
 	accepted_files_open(worker->settings);
 	metrics_show(worker);
-	if (settings_has(worker->settings, "runtime_dir"))
+	if (settings_has(worker->settings, CONFIG_RUNTIME_DIR))
 		worker->health_page = health_page_open(
-		    settings_string(worker->settings, "runtime_dir"),
-		    settings_string(worker->settings, "name"));
+		    settings_string(worker->settings, CONFIG_RUNTIME_DIR),
+		    settings_string(worker->settings, DERIVED_NAME));
 	worker->loop = loop_create();
 	worker->control =
 	    loop_watch_create(worker->loop, CONTROL_FD, on_control, worker);
@@ -287,7 +289,7 @@ worker_open(struct worker *worker, struct error *err)
 	progress_count_io(true);
 	if (sandbox_is_for_start(worker->settings)) {
 		/* These workers may write to the data directory. */
-		spill_enable(settings_string(worker->settings, "data_dir"),
+		spill_enable(settings_string(worker->settings, CONFIG_DATA_DIR),
 		    spill_default_budget());
 		sandbox_enter(worker->settings);
 	}
@@ -358,7 +360,7 @@ worker_health_page(struct worker *worker)
 bool
 worker_awaits_handover(const struct worker *worker)
 {
-	return settings_has(worker->settings, "awaits_handover");
+	return settings_has(worker->settings, DERIVED_AWAITS_HANDOVER);
 }
 
 struct handover_end *
@@ -490,7 +492,8 @@ on_heartbeat(void *context)
 	metrics_show(worker);
 	accepted_files_report();
 	send_heartbeat(worker);
-	worker->heartbeat_ms = settings_u64(worker->settings, "heartbeat_ms");
+	worker->heartbeat_ms =
+	    settings_u64(worker->settings, DERIVED_HEARTBEAT_MS);
 	note_heartbeat(worker);
 	loop_timer_start(worker->heartbeat, worker->heartbeat_ms);
 }
@@ -508,7 +511,7 @@ on_prefault(void *context)
 static uint64_t
 stop_limit_ms(const struct worker *worker)
 {
-	uint64_t ms = settings_u64(worker->settings, "stop_ms");
+	uint64_t ms = settings_u64(worker->settings, DERIVED_STOP_MS);
 
 	if (worker->announced_ms == 0)
 		return ms;
@@ -567,17 +570,14 @@ static enum status
 replace_copies(const struct settings *settings, const struct control_fds *fds,
     struct error *err)
 {
-	char key[32];
+	uint64_t replaced = settings_u64_or(settings, DERIVED_REPLACED_FDS, 0);
 
-	for (size_t i = 0;; i++) {
-		snprintf(key, sizeof(key), "replaced_fd_%zu", i);
-		if (!settings_has(settings, key))
-			return STATUS_OK;
+	for (size_t i = 0; replaced != 0; i++, replaced &= replaced - 1)
 		if (i == fds->count ||
-		    dup2(fds->list[i], (int)settings_u64(settings, key)) < 0)
+		    dup2(fds->list[i], __builtin_ctzll(replaced)) < 0)
 			return error_set(err, STATUS_IO,
 			    "no descriptor is left for the copy of a file");
-	}
+	return STATUS_OK;
 }
 
 static enum status
@@ -612,9 +612,9 @@ take_predecessor(const struct worker *worker, struct control_fds *fds)
 {
 	int fd;
 
-	if (!settings_has(worker->settings, "handover_fd"))
+	if (!settings_has(worker->settings, DERIVED_HANDOVER_FD))
 		return control_fds_take_end(fds);
-	fd = (int)settings_u64(worker->settings, "handover_fd");
+	fd = (int)settings_u64(worker->settings, DERIVED_HANDOVER_FD);
 	return (struct handover_end){true, fd, fd + 1};
 }
 

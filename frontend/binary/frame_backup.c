@@ -65,7 +65,7 @@ begin_request(struct session *session, const struct backup_request *step,
 {
 	struct frame_backup *backup = mem_new(sizeof(*backup));
 	const struct ipc_client_options options = {
-	    .path = settings_string(session->front->settings, "sink"),
+	    .path = settings_string(session->front->settings, DERIVED_SINK),
 	    .on_ready = on_ready,
 	    .on_reply = on_reply,
 	    .on_lost = on_lost,

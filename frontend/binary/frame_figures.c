@@ -45,16 +45,16 @@ find_room(const char *data_directory, const struct usage_page *usage)
 static uint64_t
 count_cross_slot(const struct settings *settings)
 {
-	uint64_t worker_count = settings_u64(settings, "segments");
+	uint64_t worker_count = settings_u64(settings, DERIVED_SEGMENTS);
 	uint64_t count = 0;
 
 	for (unsigned i = 0; i < worker_count; i++) {
 		char name[METRICS_NAME_BYTES_MAX + 1];
 
 		snprintf(name, sizeof(name), "tcp-%u", i);
-		count +=
-		    metrics_file_value(settings_string(settings, "runtime_dir"),
-			name, METRIC_CROSS_SLOT);
+		count += metrics_file_value(
+		    settings_string(settings, CONFIG_RUNTIME_DIR), name,
+		    METRIC_CROSS_SLOT);
 	}
 	return count;
 }
@@ -63,7 +63,7 @@ struct frame_figures
 frame_figures_read(
     const struct settings *settings, const struct usage_page *usage)
 {
-	const char *data_directory = settings_string(settings, "data_dir");
+	const char *data_directory = settings_string(settings, CONFIG_DATA_DIR);
 	struct frame_figures figures = {
 	    .room_bytes = find_room(data_directory, usage),
 	    .backup_s = time_note_read(data_directory, BACKUP_NOTE_NAME),

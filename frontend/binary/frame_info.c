@@ -78,7 +78,7 @@ frame_info_run(struct frame_call *call)
 	const struct secret_limits hashing =
 	    identities_hash_limits(server->settings);
 	bool is_shard = server->settings != NULL && call->usage != NULL &&
-	    settings_has(server->settings, "shards");
+	    settings_is(server->settings, CONFIG_SHARDS_ENABLED, "yes");
 	bool has_size =
 	    is_shard && (call->request->flags & FRAME_WITH_SIZE) != 0;
 	struct frame_size size = {0};
@@ -112,7 +112,7 @@ frame_info_run(struct frame_call *call)
 	    identities_have_configured_password(server->settings))
 		add_number(&list, "configured_password", 1);
 	if (server->settings != NULL &&
-	    settings_has(server->settings, "sentinel_fd"))
+	    settings_has(server->settings, DERIVED_SENTINEL_FD))
 		add_number(&list, "sentinel", 1);
 	if (call->front != NULL)
 		add_number(&list, "format_features",

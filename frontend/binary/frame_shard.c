@@ -107,9 +107,9 @@ describe_node(struct session *session, struct shard_report *report)
 	report->is_cluster = front->reads != NULL;
 	report->is_leader = front->reads == NULL || reads_leads(front->reads);
 	report->map_version = view_reader_shards_version(front->reader);
-	if (settings_has(front->settings, "shards_user"))
+	if (settings_has(front->settings, CONFIG_SHARDS_USER))
 		snprintf(report->user, sizeof(report->user), "%s",
-		    settings_string(front->settings, "shards_user"));
+		    settings_string(front->settings, CONFIG_SHARDS_USER));
 	/* The table of a malformed entry has no encoding. */
 	if (table != NULL && table->shard != 0)
 		report->info.table = slot_table_retain(table);
@@ -198,8 +198,9 @@ answer_move(struct front *front, const struct frame_call *call)
 	if (move_status_read(front->reader, request->sequence, &bytes, &err) ==
 	    STATUS_OK) {
 		if (request->sequence == 0) {
-			const struct move_stall stall = move_stall_read(
-			    settings_string(front->settings, "runtime_dir"));
+			const struct move_stall stall =
+			    move_stall_read(settings_string(
+				front->settings, CONFIG_RUNTIME_DIR));
 
 			hide_cursor_key(&bytes);
 			move_stall_encode(&stall, &bytes);

@@ -304,8 +304,8 @@ ask_all(struct bus_question *question)
 	question->is_answered = question->was_silent = false;
 	question->answers.missing = 0;
 	buffer_clear(&question->answers.bytes, SIZE_MAX);
-	if (directory_list(settings_string(settings, "runtime_dir"), on_name,
-		question, &err) != STATUS_OK)
+	if (directory_list(settings_string(settings, CONFIG_RUNTIME_DIR),
+		on_name, question, &err) != STATUS_OK)
 		question->answers.missing++;
 	loop_timer_start(
 	    question->timer, question->due > 0 ? BUS_WAIT_MS / 2 : 0);

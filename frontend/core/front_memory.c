@@ -75,7 +75,7 @@ front_memory_open(struct front *front)
 	if (front->role->has_no_store)
 		return;
 	worker_spill_buffers(front->settings);
-	if (spool_file_open(settings_string(front->settings, "data_dir"),
+	if (spool_file_open(settings_string(front->settings, CONFIG_DATA_DIR),
 		&front->spool, &err) != STATUS_OK)
 		log_event(
 		    LOG_WARN, "spool_unavailable", "reason=\"%s\"", err.text);

@@ -84,12 +84,12 @@ reader_open(struct front *front)
 {
 	struct view_reader_options options = {
 	    .runtime_directory =
-		settings_string(front->settings, "runtime_dir"),
-	    .data_directory = settings_string(front->settings, "data_dir"),
+		settings_string(front->settings, CONFIG_RUNTIME_DIR),
+	    .data_directory = settings_string(front->settings, CONFIG_DATA_DIR),
 	    .clock = &clock_system,
-	    .cache_bytes = settings_u64(front->settings, "cache_bytes"),
+	    .cache_bytes = settings_u64(front->settings, CONFIG_CACHE_SIZE),
 	    .goes_by_store_clock =
-		settings_has(front->settings, "read_consistency"),
+		settings_has(front->settings, DERIVED_REPLICATED),
 	};
 
 	front->reader = view_reader_create(&options);
@@ -122,7 +122,7 @@ static enum status
 write_client_open(struct front *front, struct error *err)
 {
 	struct write_client_options options = {
-	    .path = settings_string(front->settings, "sink"),
+	    .path = settings_string(front->settings, DERIVED_SINK),
 	    .bytes_max = front->limits.park_bytes_max,
 	    .wait_ms = front->limits.park_ms,
 	    .on_result = on_result,
@@ -141,14 +141,14 @@ reads_open(struct front *front, struct error *err)
 {
 	const struct settings *settings = front->settings;
 	struct reads_options options = {
-	    .sink = settings_string(settings, "sink"),
-	    .runtime_directory = settings_string(settings, "runtime_dir"),
+	    .sink = settings_string(settings, DERIVED_SINK),
+	    .runtime_directory = settings_string(settings, CONFIG_RUNTIME_DIR),
 	    .reader = front->reader,
 	    .clock = &clock_system,
 	    .wait_ms = front->limits.park_ms,
 	};
 
-	if (!settings_has(settings, "read_consistency"))
+	if (!settings_has(settings, DERIVED_REPLICATED))
 		return STATUS_OK;
 	options.standard = front_read_consistency(front);
 	return reads_create(front->loop, &options, &front->reads, err);
@@ -166,7 +166,8 @@ on_quota_room(struct front *front)
 static void
 quotas_open(struct front *front)
 {
-	const char *directory = settings_string(front->settings, "runtime_dir");
+	const char *directory =
+	    settings_string(front->settings, CONFIG_RUNTIME_DIR);
 
 	usage_reader_init(&front->usage, directory);
 	front->access_log = access_log_open(directory);
@@ -175,7 +176,7 @@ quotas_open(struct front *front)
 	write_pacing_open(front, directory);
 	lookups_init(&front->tally.lookups, &front->usage, front->access_log,
 	    use_history_open(front->access_log, directory,
-		settings_has(front->settings, "janitor")));
+		settings_has(front->settings, DERIVED_JANITOR)));
 }
 
 /* Opens the components that reads and writes depend on. */
@@ -189,7 +190,7 @@ store_open(struct front *front, struct error *err)
 	if (write_client_open(front, err) != STATUS_OK ||
 	    reads_open(front, err) != STATUS_OK)
 		return err->code;
-	if (!settings_has(front->settings, "janitor"))
+	if (!settings_has(front->settings, DERIVED_JANITOR))
 		return STATUS_OK;
 	front->collector = collector_start(front);
 	front->expiries = expiries_start(front);
@@ -213,7 +214,7 @@ spare_count(const struct front *front)
 {
 	unsigned below = front->limits.connections_max - 1;
 
-	if (!settings_has(front->settings, "spare"))
+	if (!settings_has(front->settings, DERIVED_SPARE))
 		return 0;
 	return (unsigned)u64_min(below, CONNECTIONS_BEFORE_SPARE);
 }
@@ -223,17 +224,17 @@ static void
 share_open(struct front *front)
 {
 	const struct settings *settings = front->settings;
-	const char *name = settings_string(settings, "name");
+	const char *name = settings_string(settings, DERIVED_NAME);
 	const char *number = strrchr(name, '-') + 1;
 	char path[PATH_BYTES_MAX];
 	struct error err;
 
 	snprintf(path, sizeof(path), "%s/%.*s.connections",
-	    settings_string(settings, "runtime_dir"), (int)(number - 1 - name),
-	    name);
+	    settings_string(settings, CONFIG_RUNTIME_DIR),
+	    (int)(number - 1 - name), name);
 	if (connection_share_open(path, (unsigned)strtoul(number, NULL, 10),
-		(unsigned)settings_u64(settings, "workers"), spare_count(front),
-		&front->share, &err) != STATUS_OK)
+		(unsigned)settings_u64(settings, DERIVED_WORKERS),
+		spare_count(front), &front->share, &err) != STATUS_OK)
 		log_event(LOG_WARN, "connections_not_shared", "reason=\"%s\"",
 		    err.text);
 }
@@ -243,19 +244,19 @@ static void
 listeners_open(struct front *front, struct listener_options *options)
 {
 	static const struct {
-		const char *key;
+		enum config_key key;
 		void *(*on_accept)(struct stream *stream, void *context);
 	} sockets[FRONT_LISTENERS - 1] = {
-	    {"listen_fd", session_accept},
-	    {"listen_fd_2", session_accept},
-	    {"socket_fd", session_accept},
-	    {"cluster_fd", session_accept_cluster},
-	    {"cluster_fd_2", session_accept_cluster},
-	    {"sentinel_fd", session_accept_sentinel},
-	    {"sentinel_fd_2", session_accept_sentinel},
+	    {DERIVED_LISTEN_FD, session_accept},
+	    {DERIVED_LISTEN_FD_2, session_accept},
+	    {DERIVED_SOCKET_FD, session_accept},
+	    {DERIVED_CLUSTER_FD, session_accept_cluster},
+	    {DERIVED_CLUSTER_FD_2, session_accept_cluster},
+	    {DERIVED_SENTINEL_FD, session_accept_sentinel},
+	    {DERIVED_SENTINEL_FD_2, session_accept_sentinel},
 	};
 
-	if (settings_has(front->settings, "workers"))
+	if (settings_has(front->settings, DERIVED_WORKERS))
 		share_open(front);
 	options->leave_ms = front->share != NULL ? leave_ms : NULL;
 	for (size_t i = 0; i < FRONT_LISTENERS - 1; i++) {
@@ -386,7 +387,7 @@ front_open(struct worker *worker, const struct front_role *role,
 	/* A view that is open already makes the first request quick. */
 	on_tick(front);
 	if (front->needs_names &&
-	    !settings_has(front->settings, "first_user") &&
+	    !settings_has(front->settings, CONFIG_FIRST_USER) &&
 	    !identities_has_users(front->identities))
 		log_event(LOG_WARN, "no_users",
 		    "text=\"auth.access is 'users', but no user exists, so "
@@ -409,7 +410,8 @@ static enum status
 on_start(void *context, struct worker *worker, struct error *err)
 {
 	struct job *job = context;
-	const char *name = settings_string(worker_settings(worker), "role");
+	const char *name =
+	    settings_string(worker_settings(worker), DERIVED_ROLE);
 
 	for (size_t i = 0; job->roles[i] != NULL; i++)
 		if (strcmp(name, job->roles[i]->name) == 0)
@@ -618,8 +620,8 @@ static void
 report_damage(struct front *front)
 {
 	if (front->damage == NULL)
-		front->damage = damage_reporter_create(
-		    front->loop, settings_string(front->settings, "sink"));
+		front->damage = damage_reporter_create(front->loop,
+		    settings_string(front->settings, DERIVED_SINK));
 	if (!damage_reporter_is_busy(front->damage))
 		damage_reporter_send(
 		    front->damage, view_reader_take_damaged(front->reader));

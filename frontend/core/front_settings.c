@@ -24,40 +24,42 @@
 
 /* 0 where the setting is not there. */
 static uint64_t
-number(const struct settings *settings, const char *key)
+number(const struct settings *settings, enum config_key key)
 {
-	return settings_has(settings, key) ? settings_u64(settings, key) : 0;
+	return settings_u64_or(settings, key, 0);
 }
 
 void
 front_read_limits(struct front *front)
 {
 	const struct settings *settings = front->settings;
-	uint64_t park_ms = number(settings, "park_timeout_ms");
+	uint64_t park_ms = number(settings, CONFIG_PARK_TIMEOUT);
 
 	front->limits = (struct front_limits){
-	    .databases = (unsigned)number(settings, "databases"),
-	    .key_bytes_max = number(settings, "key_bytes_max"),
-	    .value_bytes_max = number(settings, "value_bytes_max"),
-	    .batch_bytes_max = number(settings, "batch_bytes_max"),
+	    .databases = (unsigned)number(settings, CONFIG_DATABASES),
+	    .key_bytes_max = number(settings, CONFIG_KEY_SIZE_MAX),
+	    .value_bytes_max = number(settings, CONFIG_VALUE_SIZE_MAX),
+	    .batch_bytes_max = number(settings, CONFIG_BATCH_SIZE_MAX),
 	    .connections_max = net_connections_max(
-		(unsigned)settings_u64(settings, "connections_max")),
-	    .idle_ms = settings_u64(settings, "idle_timeout_ms"),
-	    .request_ms = settings_u64(settings, "request_timeout_ms"),
+		(unsigned)settings_u64(settings, CONFIG_CONNECTIONS_MAX)),
+	    .idle_ms = settings_u64(settings,
+		settings_has(settings, CONFIG_TCP_IDLE_TIMEOUT)
+		    ? CONFIG_TCP_IDLE_TIMEOUT
+		    : CONFIG_HTTP_IDLE_TIMEOUT),
+	    .request_ms = settings_u64(settings, CONFIG_REQUEST_TIMEOUT),
 	    .park_ms = park_ms > 0 ? park_ms : 1,
 	    .park_bytes_max =
-		u64_max(number(settings, "park_bytes_max"), PARK_BYTES_MIN),
+		u64_max(number(settings, CONFIG_PARK_SIZE_MAX), PARK_BYTES_MIN),
 	};
-	/* None of them is there unless it is wanted. */
 	front->client_limits.rates = (struct client_rates){
-	    .connections = number(settings, "address_connections"),
-	    .requests = number(settings, "client_requests"),
-	    .bytes = number(settings, "client_bytes"),
+	    .connections = number(settings, CONFIG_ADDRESS_CONNECTIONS),
+	    .requests = number(settings, CONFIG_CLIENT_REQUESTS),
+	    .bytes = number(settings, CONFIG_CLIENT_BYTES),
 	};
 	front->needs_names = !front->role->has_no_store &&
-	    strcmp(settings_string(settings, "access"), "users") == 0;
-	front->is_open_to_all = front->needs_names ||
-	    strcmp(settings_string(settings, "access"), "open") == 0;
+	    settings_is(settings, CONFIG_ACCESS, "users");
+	front->is_open_to_all =
+	    front->needs_names || settings_is(settings, CONFIG_ACCESS, "open");
 	front->public_port = 0;
 	front_limit_other_hosts(front);
 }
@@ -68,7 +70,7 @@ front_read_consistency(const struct front *front)
 	enum consistency consistency;
 
 	CHECK(consistency_parse(slice_of_string(settings_string(
-				    front->settings, "read_consistency")),
+				    front->settings, CONFIG_READ_CONSISTENCY)),
 	    &consistency));
 	return consistency;
 }
@@ -79,14 +81,14 @@ front_open_tls(struct front *front, const struct settings *settings,
 {
 	struct tls *tls = NULL;
 
-	if (settings_has(settings, "tls_certificate") &&
+	if (settings_has(settings, CONFIG_PORT_TLS_CERTIFICATE) &&
 	    tls_port_open(settings, options, &tls, err) != STATUS_OK)
 		return err->code;
 	/* An open session has its own reference to the old certificate. */
 	tls_replace(front->tls, tls);
 	options->cipher_context = front->tls = tls;
 	front->needs_tls = tls != NULL &&
-	    strcmp(settings_string(settings, "tls_required"), "yes") == 0;
+	    settings_is(settings, CONFIG_PORT_TLS_REQUIRED, "yes");
 	return STATUS_OK;
 }
 
@@ -128,7 +130,7 @@ front_reconfigure(
 	write_client_set_limits(front->write_client,
 	    front->limits.park_bytes_max, front->limits.park_ms);
 	view_reader_resize_cache(
-	    front->reader, settings_u64(settings, "cache_bytes"));
+	    front->reader, settings_u64(settings, CONFIG_CACHE_SIZE));
 	identities_reconfigure(front->identities);
 	configured_password_reconfigure(front->configured_password);
 	own_nodes_reconfigure(front->shard->nodes, settings);

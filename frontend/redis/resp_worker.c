@@ -40,7 +40,7 @@ resp_worker_open(struct tcp_shared *tcp)
 {
 	struct resp_server *server = mem_new(sizeof(*server));
 	struct front *front = tcp->front;
-	const char *name = settings_string(front->settings, "name");
+	const char *name = settings_string(front->settings, DERIVED_NAME);
 	const char *dash = strrchr(name, '-');
 
 	server->tcp = tcp;

@@ -28,7 +28,7 @@ append_node(const struct admin_actions *actions, struct buffer *reply)
 		return;
 	}
 	if (!index_status_read(settings_string(worker_settings(actions->worker),
-				   "runtime_dir"),
+				   CONFIG_RUNTIME_DIR),
 		INDEX_STATUS_BUILDS, &builds) ||
 	    buffer_size(&builds) > BUILDS_BYTES_MAX)
 		buffer_deinit(&builds);

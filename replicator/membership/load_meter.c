@@ -25,16 +25,17 @@ struct load_meter *
 load_meter_open(const struct settings *settings)
 {
 	struct load_meter *meter = mem_new(sizeof(*meter));
-	size_t count = (size_t)settings_u64(settings, "segments");
+	size_t count = (size_t)settings_u64(settings, DERIVED_SEGMENTS);
 
-	meter->runtime_directory = settings_string(settings, "runtime_dir");
+	meter->runtime_directory =
+	    settings_string(settings, CONFIG_RUNTIME_DIR);
 	meter->segments = mem_new_array(count + 1, sizeof(*meter->segments));
 	for (size_t i = 0; i < count; i++) {
 		struct error ignored;
-		char key[32];
 
-		snprintf(key, sizeof(key), "segment_%zu_fd", i);
-		if (metrics_segment_open((int)settings_u64(settings, key),
+		if (metrics_segment_open(
+			(int)(settings_u64(settings, DERIVED_FIRST_SEGMENT) +
+			    i),
 			false, &meter->segments[meter->segment_count],
 			&ignored) == STATUS_OK)
 			meter->segment_count++;

@@ -38,7 +38,7 @@ parse_file(void *context, struct slice content, struct error *err)
 static struct accepted_file
 describe_file(const char *path, struct listing *listing)
 {
-	return (struct accepted_file){.key = "members_file",
+	return (struct accepted_file){.key = CONFIG_MEMBERS_FILE,
 	    .path = path,
 	    .bytes_max = MEMBERS_FILE_BYTES_MAX,
 	    .parse = parse_file,

@@ -30,14 +30,14 @@ static enum password_validity
 find_validity(struct link_access *access, const struct settings *settings)
 {
 	struct password_state state =
-	    password_state_read(settings_string(settings, "runtime_dir"));
+	    password_state_read(settings_string(settings, CONFIG_RUNTIME_DIR));
 
 	if (!node_status_is_current(access->status))
 		access->current_periods = 0;
 	else if (access->current_periods < CURRENT_PERIODS)
 		access->current_periods++;
 	/* No user has the password, or the file has one that is still new. */
-	if (!settings_has(settings, "first_user") || state.needs_reload)
+	if (!settings_has(settings, CONFIG_FIRST_USER) || state.needs_reload)
 		return VALIDITY_ACCEPTED;
 	if (state.verdict == PASSWORD_REFUSED)
 		return VALIDITY_REVOKED;

@@ -285,13 +285,13 @@ check_entry(void *context, struct slice commands, struct error *err)
 /* Start */
 
 static const char *
-text(const struct service *service, const char *key)
+text(const struct service *service, enum config_key key)
 {
 	return settings_string(service->settings, key);
 }
 
 static uint64_t
-number(const struct service *service, const char *key)
+number(const struct service *service, enum config_key key)
 {
 	return settings_u64(service->settings, key);
 }
@@ -334,10 +334,10 @@ start_audit(struct service *service)
 	struct audit_options options = {
 	    .replicator = service->replicator,
 	    .applier = service->applier,
-	    .runtime_directory = text(service, "runtime_dir"),
-	    .data_directory = text(service, "data_dir"),
-	    .pace.bytes_per_s = number(service, "audit_bytes_per_s"),
-	    .pace.interval_ms = number(service, "audit_interval_ms"),
+	    .runtime_directory = text(service, CONFIG_RUNTIME_DIR),
+	    .data_directory = text(service, CONFIG_DATA_DIR),
+	    .pace.bytes_per_s = number(service, CONFIG_AUDIT_RATE),
+	    .pace.interval_ms = number(service, CONFIG_AUDIT_INTERVAL),
 	};
 
 	return audit_create(worker_loop(service->worker), &options);
@@ -361,16 +361,17 @@ start_snapshots(
     struct service *service, const uint8_t *store_id, struct error *err)
 {
 	service->snapshots.parts = (struct snapshot_parts){
-	    .data_directory = text(service, "data_dir"),
-	    .bytes_per_s = node_options_number_or(service->settings,
-		"shipping_bytes_per_s", SHIPPING_BYTES_PER_S),
+	    .data_directory = text(service, CONFIG_DATA_DIR),
+	    .bytes_per_s = settings_u64_or(service->settings,
+		DERIVED_SHIPPING_BYTES_PER_S, SHIPPING_BYTES_PER_S),
 	    .replicator = service->replicator,
 	    .applier = service->applier,
 	};
 
 	memcpy(service->snapshots.parts.store_id, store_id, STORE_ID_BYTES);
 	return snapshots_start(&service->snapshots,
-	    worker_loop(service->worker), text(service, "storaged"), err);
+	    worker_loop(service->worker),
+	    text(service, DERIVED_STORAGED_SOCKET), err);
 }
 
 static void
@@ -378,9 +379,9 @@ start_admin(struct service *service)
 {
 	struct loop *loop = worker_loop(service->worker);
 	struct node_parts parts = {
-	    .name = text(service, "node_id"),
-	    .runtime_directory = text(service, "runtime_dir"),
-	    .election_timeout_ms = number(service, "election_timeout_ms"),
+	    .name = text(service, CONFIG_NODE_ID),
+	    .runtime_directory = text(service, CONFIG_RUNTIME_DIR),
+	    .election_timeout_ms = number(service, CONFIG_ELECTION_TIMEOUT),
 	    .settings = service->settings,
 	    .lease_page = service->lease_page,
 	    .replicator = service->replicator,
@@ -406,7 +407,7 @@ start_reconciler(struct service *service)
 {
 	struct reconciler_options options = {
 	    .path = service->members_file,
-	    .name = text(service, "node_id"),
+	    .name = text(service, CONFIG_NODE_ID),
 	    .listed = &service->listed,
 	    .replicator = service->replicator,
 	    .requests = service->admin_requests,
@@ -423,8 +424,8 @@ start_floor(struct service *service)
 	    .replicator = service->replicator,
 	    .applier = service->applier,
 	    .writes = service->writes,
-	    .sink = text(service, "sink"),
-	    .store = text(service, "storaged"),
+	    .sink = text(service, DERIVED_SINK),
+	    .store = text(service, DERIVED_STORAGED_SOCKET),
 	};
 
 	return cluster_floor_create(&options);
@@ -436,7 +437,7 @@ serve(
 {
 	struct loop *loop = worker_loop(service->worker);
 	struct ipc_server_options server = {
-	    .path = text(service, "sink"),
+	    .path = text(service, DERIVED_SINK),
 	    .on_request = on_request,
 	    .context = service,
 	};
@@ -444,11 +445,11 @@ serve(
 	    .features = state->features,
 	    .clock = &clock_system,
 	    .clock_ms = state->store_clock_ms,
-	    .wait_ms = number(service, "write_timeout_ms"),
-	    .scripts = {.runtime_directory = text(service, "runtime_dir"),
-		.storaged = text(service, "storaged"),
-		.worker_count = (unsigned)node_options_number_or(
-		    service->settings, "scripts", 0)},
+	    .wait_ms = number(service, CONFIG_WRITE_TIMEOUT),
+	    .scripts = {.runtime_directory = text(service, CONFIG_RUNTIME_DIR),
+		.storaged = text(service, DERIVED_STORAGED_SOCKET),
+		.worker_count = (unsigned)settings_u64_or(
+		    service->settings, CONFIG_SCRIPT_WORKERS, 0)},
 	    .find_room = find_room,
 	    .on_await = on_await,
 	    .context = service,
@@ -456,22 +457,22 @@ serve(
 
 	struct reads_options reads = {
 	    .applier = service->applier,
-	    .wait_ms = number(service, "write_timeout_ms"),
+	    .wait_ms = number(service, CONFIG_WRITE_TIMEOUT),
 	};
 
 	struct relay_options relay = {
 	    .applier = service->applier,
-	    .runtime_directory = text(service, "runtime_dir"),
+	    .runtime_directory = text(service, CONFIG_RUNTIME_DIR),
 	};
 
 	/* No handler of the node's comes before this turn is over. */
 	if ((service->lease_page == NULL &&
-		lease_page_create(text(service, "runtime_dir"),
+		lease_page_create(text(service, CONFIG_RUNTIME_DIR),
 		    &service->lease_page, err) != STATUS_OK) ||
 	    start_node(service, state, err) != STATUS_OK)
 		return err->code;
 	service->store_monitor =
-	    control_monitor_create(text(service, "runtime_dir"), 0);
+	    control_monitor_create(text(service, CONFIG_RUNTIME_DIR), 0);
 	writes.lease_page = service->lease_page;
 	writes.replicator = service->replicator;
 	service->writes = writes_create(loop, &writes);
@@ -508,7 +509,7 @@ on_retry(void *context)
 	struct directory_space space;
 	struct error ignored;
 
-	if (directory_space(file_system_real(), text(service, "data_dir"),
+	if (directory_space(file_system_real(), text(service, CONFIG_DATA_DIR),
 		&space, &ignored) == STATUS_OK &&
 	    space.free_bytes <
 		node_options_read(service->settings, service->disk_bytes)
@@ -535,7 +536,7 @@ wait_for_space(struct service *service, const struct error *err)
 static void
 refuse_to_start(struct service *service, const struct error *err)
 {
-	const char *name = text(service, "node_id");
+	const char *name = text(service, CONFIG_NODE_ID);
 
 	if (err->code == STATUS_CORRUPT && service->replicator == NULL)
 		log_event(LOG_ERROR, "log_damaged",
@@ -544,7 +545,7 @@ refuse_to_start(struct service *service, const struct error *err)
 		    "start this one with another, empty -data-dir, and keep %s "
 		    "until it is well; then, on the other one, 'kvctl cluster "
 		    "add %s --voter'\"",
-		    err->text, name, text(service, "data_dir"), name);
+		    err->text, name, text(service, CONFIG_DATA_DIR), name);
 	worker_fail(service->worker, err);
 }
 
@@ -575,26 +576,28 @@ on_state(void *context, const struct apply_state *state)
 static enum status
 read_settings(struct service *service, struct error *err)
 {
-	const char *peers = text(service, "peers");
+	const char *peers = text(service, CONFIG_PEERS);
 	struct directory_space disk;
 
 	service->tls = (struct tls_files){
-	    .certificate = text(service, "tls_certificate"),
-	    .key = text(service, "tls_key"),
-	    .authority = text(service, "tls_authority"),
+	    .certificate = settings_string_or(
+		service->settings, CONFIG_TLS_CERTIFICATE, ""),
+	    .key = settings_string_or(service->settings, CONFIG_TLS_KEY, ""),
+	    .authority =
+		settings_string_or(service->settings, CONFIG_TLS_AUTHORITY, ""),
 	};
-	if (directory_space(file_system_real(), text(service, "data_dir"),
+	if (directory_space(file_system_real(), text(service, CONFIG_DATA_DIR),
 		&disk, err) != STATUS_OK)
 		return err->code;
 	service->disk_bytes = disk.total_bytes;
-	if (settings_has(service->settings, "members_file")) {
-		service->members_file = text(service, "members_file");
+	if (settings_has(service->settings, CONFIG_MEMBERS_FILE)) {
+		service->members_file = text(service, CONFIG_MEMBERS_FILE);
 		return members_file_read_or_copy(service->members_file,
-		    text(service, "node_id"), &service->peers, &service->listed,
-		    err);
+		    text(service, CONFIG_NODE_ID), &service->peers,
+		    &service->listed, err);
 	}
 	if (peers[0] != '\0' &&
-	    peers_parse(peers, text(service, "node_id"), &service->peers,
+	    peers_parse(peers, text(service, CONFIG_NODE_ID), &service->peers,
 		err) != STATUS_OK)
 		return error_wrap(err, "peers");
 	return STATUS_OK;
@@ -614,8 +617,9 @@ on_start(void *context, struct worker *worker, struct error *err)
 
 	service->worker = worker;
 	service->settings = worker_settings(worker);
-	service->log_features.runtime_directory = text(service, "runtime_dir");
-	applier.path = text(service, "storaged");
+	service->log_features.runtime_directory =
+	    text(service, CONFIG_RUNTIME_DIR);
+	applier.path = text(service, DERIVED_STORAGED_SOCKET);
 	if (read_settings(service, err) != STATUS_OK ||
 	    store_requests_create(loop, applier.path, &service->slow, err) !=
 		STATUS_OK ||

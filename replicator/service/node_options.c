@@ -17,70 +17,57 @@
 #define LOG_BYTES_MIN ((uint64_t)64 << 20)
 #define LOG_BYTES_MAX ((uint64_t)1 << 30)
 
-uint64_t
-node_options_number_or(
-    const struct settings *settings, const char *key, uint64_t otherwise)
-{
-	return settings_has(settings, key) ? settings_u64(settings, key)
-					   : otherwise;
-}
-
-/* Returns NULL if the setting is absent. */
-static const char *
-optional_text(const struct settings *settings, const char *key)
-{
-	return settings_has(settings, key) ? settings_string(settings, key)
-					   : NULL;
-}
-
 struct replicator_options
 node_options_read(const struct settings *settings, uint64_t disk_bytes)
 {
 	unsigned timeout_ms =
-	    (unsigned)settings_u64(settings, "write_timeout_ms");
+	    (unsigned)settings_u64(settings, CONFIG_WRITE_TIMEOUT);
 
 	return (struct replicator_options){
 	    .fs = file_system_real(),
 	    .clock = &clock_system,
-	    .directory = settings_string(settings, "data_dir"),
-	    .name = settings_string(settings, "node_id"),
-	    .has_members_file = settings_has(settings, "members_file"),
-	    .listen = settings_string(settings, "replication_addr"),
-	    .address = settings_string(settings, "replication_addr"),
-	    .cluster_address = optional_text(settings, "cluster_addr"),
-	    .sentinel_address = optional_text(settings, "sentinel_addr"),
-	    .master_address = optional_text(settings, "master_addr"),
-	    .status_address = optional_text(settings, "status_addr"),
-	    .tcp_address = optional_text(settings, "tcp_addr"),
-	    .http_address = optional_text(settings, "http_addr"),
-	    .has_shards_enabled = settings_has(settings, "shards"),
-	    .instance_id = node_options_number_or(settings, "instance_id", 0),
-	    .reports_replica = settings_has(settings, "sentinel_replicas"),
-	    .is_tls_optional =
-		strcmp(settings_string(settings, "tls_required"), "no") == 0,
+	    .directory = settings_string(settings, CONFIG_DATA_DIR),
+	    .name = settings_string(settings, CONFIG_NODE_ID),
+	    .has_members_file = settings_has(settings, CONFIG_MEMBERS_FILE),
+	    .listen = settings_string(settings, CONFIG_REPLICATION_ADDR),
+	    .address = settings_string(settings, CONFIG_REPLICATION_ADDR),
+	    .cluster_address =
+		settings_string_or(settings, DERIVED_CLUSTER_ADDR, NULL),
+	    .sentinel_address =
+		settings_string_or(settings, DERIVED_SENTINEL_ADDR, NULL),
+	    .master_address =
+		settings_string_or(settings, DERIVED_MASTER_ADDR, NULL),
+	    .status_address =
+		settings_string_or(settings, DERIVED_STATUS_ADDR, NULL),
+	    .tcp_address = settings_string_or(settings, DERIVED_TCP_ADDR, NULL),
+	    .http_address =
+		settings_string_or(settings, DERIVED_HTTP_ADDR, NULL),
+	    .has_shards_enabled =
+		settings_is(settings, CONFIG_SHARDS_ENABLED, "yes"),
+	    .instance_id = settings_u64_or(settings, DERIVED_INSTANCE_ID, 0),
+	    .reports_replica =
+		settings_is(settings, CONFIG_TCP_SENTINEL_REPLICAS, "yes"),
+	    .is_tls_optional = settings_is(settings, CONFIG_TLS_REQUIRED, "no"),
 	    .settings =
 		{
-		    .election_timeout_ms =
-			(uint32_t)settings_u64(settings, "election_timeout_ms"),
+		    .election_timeout_ms = (uint32_t)settings_u64(
+			settings, CONFIG_ELECTION_TIMEOUT),
 		    .heartbeat_ms =
-			(uint32_t)settings_u64(settings, "leader_heartbeat_ms"),
+			(uint32_t)settings_u64(settings, CONFIG_HEARTBEAT),
 		    .quorum_size =
-			(uint32_t)settings_u64(settings, "quorum_size"),
+			(uint32_t)settings_u64(settings, CONFIG_QUORUM_SIZE),
 		},
 	    /* On a small disk the log must leave the store its room. */
 	    .segment_bytes = directory_share(disk_bytes,
-		settings_u64(settings, "journal_segment_bytes"), 64),
+		settings_u64(settings, CONFIG_JOURNAL_SEGMENT_SIZE), 64),
 	    .spares_max = SPARES_MAX,
 	    .kept_bytes_max = directory_share(disk_bytes,
-		node_options_number_or(settings, "archive_backlog_bytes", 0),
-		16),
+		settings_u64_or(settings, CONFIG_ARCHIVE_BACKLOG, 0), 16),
 	    .log_bytes_min = directory_share(disk_bytes,
-		node_options_number_or(
-		    settings, "log_bytes_min", LOG_BYTES_MIN),
+		settings_u64_or(settings, DERIVED_LOG_BYTES_MIN, LOG_BYTES_MIN),
 		16),
 	    .log_bytes_max = directory_share(disk_bytes,
-		node_options_number_or(
-		    settings, "log_bytes_max", LOG_BYTES_MAX),
+		settings_u64_or(settings, DERIVED_LOG_BYTES_MAX, LOG_BYTES_MAX),
 		8),
 	    .unapplied_bytes_max = disk_bytes / 32,
 	    .submit_timeout_ms = timeout_ms,

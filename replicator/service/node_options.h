@@ -14,8 +14,4 @@ struct settings;
 struct replicator_options
 node_options_read(const struct settings *settings, uint64_t disk_bytes);
 
-/* Returns a numeric setting, or `otherwise` if it is absent. */
-uint64_t node_options_number_or(
-    const struct settings *settings, const char *key, uint64_t otherwise);
-
 #endif

@@ -406,7 +406,7 @@ init_timeline(struct archiver *archiver, const struct settings *settings,
 	    .journal = archiver->journal,
 	    .patience_ms =
 		patience_ms < PATIENCE_MS_MAX ? patience_ms : PATIENCE_MS_MAX,
-	    .node = settings_string(settings, "node_id"),
+	    .node = settings_string(settings, CONFIG_NODE_ID),
 	};
 	return store_identity_read(
 	    options->data_directory, options->store_id, err);
@@ -433,20 +433,20 @@ on_start(void *context, struct worker *worker, struct error *err)
 	struct loop *loop = worker_loop(worker);
 
 	archiver->worker = worker;
-	archiver->journal = settings_string(settings, "journal");
-	archiver->archive = settings_string(settings, "archive");
-	archiver->data_directory = settings_string(settings, "data_dir");
-	archiver->interval_ms = settings_u64(settings, "archive_interval_ms");
+	archiver->journal = settings_string(settings, DERIVED_JOURNAL);
+	archiver->archive = settings_string(settings, CONFIG_ARCHIVE);
+	archiver->data_directory = settings_string(settings, CONFIG_DATA_DIR);
+	archiver->interval_ms = settings_u64(settings, CONFIG_ARCHIVE_INTERVAL);
 	archiver->backlog_bytes =
-	    settings_u64(settings, "archive_backlog_bytes");
+	    settings_u64(settings, CONFIG_ARCHIVE_BACKLOG);
 	archiver->around = look_around(archiver);
 	archiver->missing_count = UINT64_MAX;
 	if (init_timeline(archiver, settings, err) != STATUS_OK)
 		return err->code;
 	if (path_ends_with(archiver->journal, "/" STORE_LOG_JOURNAL) &&
 	    archive_barrier_create(loop,
-		settings_string(settings, "runtime_dir"), archiver->interval_ms,
-		&archiver->barrier, err) != STATUS_OK)
+		settings_string(settings, CONFIG_RUNTIME_DIR),
+		archiver->interval_ms, &archiver->barrier, err) != STATUS_OK)
 		return err->code;
 	note_start(archiver->data_directory, archiver->interval_ms / 1000);
 	archiver->job = (struct executor_job){.name = "archive",

@@ -64,7 +64,7 @@ set_compression(struct engine_options *options, const char *word)
 
 /* An engine option of zero asks for the default; a setting means zero. */
 static uint64_t
-setting(const struct settings *settings, const char *key)
+setting(const struct settings *settings, enum config_key key)
 {
 	uint64_t value = settings_u64(settings, key);
 
@@ -77,37 +77,39 @@ on_start(void *context, struct worker *worker, struct error *err)
 	struct service **service = context;
 	const struct settings *settings = worker_settings(worker);
 	struct engine_options options = {
-	    .data_directory = settings_string(settings, "data_dir"),
-	    .runtime_directory = settings_string(settings, "runtime_dir"),
-	    .shard = (unsigned)settings_u64(settings, "shard"),
-	    .memtable_bytes = (size_t)settings_u64(settings, "max_mem_bytes"),
-	    .cache_bytes = (size_t)setting(settings, "cache_bytes"),
+	    .data_directory = settings_string(settings, CONFIG_DATA_DIR),
+	    .runtime_directory = settings_string(settings, CONFIG_RUNTIME_DIR),
+	    .memtable_bytes =
+		(size_t)settings_u64(settings, CONFIG_MAX_MEM_SIZE),
+	    .cache_bytes = (size_t)setting(settings, CONFIG_CACHE_SIZE),
 	    .journal_segment_bytes =
-		settings_u64(settings, "journal_segment_bytes"),
-	    .sync = read_sync(settings_string(settings, "journal_sync")),
+		settings_u64(settings, CONFIG_JOURNAL_SEGMENT_SIZE),
+	    .sync = read_sync(settings_string(settings, CONFIG_JOURNAL_SYNC)),
 	    .sync_interval_ms =
-		settings_u64(settings, "journal_sync_interval_ms"),
-	    .scrub_bytes_per_s = settings_u64(settings, "scrub_bytes_per_s"),
-	    .scrub_interval_ms = settings_u64(settings, "scrub_interval_ms"),
-	    .feed_bytes = (size_t)settings_u64(settings, "feed_bytes"),
-	    .disk_soft_bytes = settings_u64(settings, "disk_soft_bytes"),
-	    .disk_hard_bytes = settings_u64(settings, "disk_hard_bytes"),
-	    .disk_reserve_bytes = settings_u64(settings, "disk_reserve_bytes"),
+		settings_u64(settings, CONFIG_JOURNAL_SYNC_INTERVAL),
+	    .scrub_bytes_per_s = settings_u64(settings, CONFIG_SCRUB_RATE),
+	    .scrub_interval_ms = settings_u64(settings, CONFIG_SCRUB_INTERVAL),
+	    .feed_bytes = (size_t)settings_u64(settings, CONFIG_WATCH_HISTORY),
+	    .disk_soft_bytes = settings_u64(settings, CONFIG_DISK_SOFT_LIMIT),
+	    .disk_hard_bytes = settings_u64(settings, CONFIG_DISK_HARD_LIMIT),
+	    .disk_reserve_bytes = settings_u64(settings, CONFIG_DISK_RESERVE),
 	    .journal_kept_bytes_max =
-		settings_has(settings, "archive_backlog_bytes")
-		? settings_u64(settings, "archive_backlog_bytes")
-		: 0,
-	    .size_limits = settings_string(settings, "size_limits"),
-	    .database_count = (unsigned)settings_u64(settings, "databases"),
+		settings_u64_or(settings, CONFIG_ARCHIVE_BACKLOG, 0),
+	    .size_limits = settings_string(settings, DERIVED_SIZE_LIMITS),
+	    .database_count =
+		(unsigned)settings_u64(settings, CONFIG_DATABASES),
 	    .tracks_crashes = true,
-	    .replicated = settings_has(settings, "replicated"),
-	    .is_read_only = settings_has(settings, "write_refusal"),
+	    .replicated = settings_has(settings, DERIVED_REPLICATED),
+	    .is_read_only = settings_has(settings, DERIVED_WRITE_REFUSAL),
 	};
 
-	read_store_id(settings_string(settings, "store_id"), options.store_id);
-	set_compression(&options, settings_string(settings, "compression"));
-	if (service_create(worker, &options, settings_string(settings, "sink"),
-		service, err) != STATUS_OK) {
+	read_store_id(
+	    settings_string(settings, DERIVED_STORE_ID), options.store_id);
+	set_compression(
+	    &options, settings_string(settings, CONFIG_COMPRESSION));
+	if (service_create(worker, &options,
+		settings_string(settings, DERIVED_SINK), service,
+		err) != STATUS_OK) {
 		if (err->code == STATUS_CORRUPT)
 			log_event(LOG_ERROR, "data_damaged",
 			    "text=\"run 'kvctl db repair %s' to see what can "

@@ -104,7 +104,7 @@ mark_later_features(struct service *service)
 	    (state.features & ~FEATURES_PREVIOUS) != 0 &&
 	    store_mark_set(file_system_real(),
 		settings_string(
-		    worker_settings(service->worker), "runtime_dir"),
+		    worker_settings(service->worker), CONFIG_RUNTIME_DIR),
 		LATER_FEATURES_NAME, &ignored) == STATUS_OK;
 }
 
@@ -600,7 +600,7 @@ open_engine(struct service *service, const struct engine_options *options,
 	char path[PATH_BYTES_MAX];
 	struct error other;
 
-	if (settings_has(worker_settings(service->worker), "forming") &&
+	if (settings_has(worker_settings(service->worker), DERIVED_FORMING) &&
 	    !store_is_member(options->data_directory))
 		return open_forming(service, options, err);
 	if (rewound_prepare(options, err) != STATUS_OK)
@@ -658,11 +658,12 @@ service_create(struct worker *worker, const struct engine_options *options,
 	*out = NULL;
 	service->worker = worker;
 	service->backup = remote_backup_create(worker_loop(worker),
-	    settings_string(worker_settings(worker), "data_dir"));
+	    settings_string(worker_settings(worker), CONFIG_DATA_DIR));
 	service->replicated = options->replicated;
 	if (options->is_read_only)
 		error_set(&service->write_refusal, STATUS_NOT_LEADER, "%s",
-		    settings_string(worker_settings(worker), "write_refusal"));
+		    settings_string(
+			worker_settings(worker), DERIVED_WRITE_REFUSAL));
 	memcpy(service->store_id, options->store_id, sizeof(service->store_id));
 	if (start(service, options, socket_path, err) != STATUS_OK) {
 		service_close(service);
@@ -742,7 +743,8 @@ void
 service_stop(struct service *service)
 {
 	struct worker *worker = service->worker;
-	uint64_t stop_ms = settings_u64(worker_settings(worker), "stop_ms");
+	uint64_t stop_ms =
+	    settings_u64(worker_settings(worker), DERIVED_STOP_MS);
 
 	if (!engine_replays_slowly(service->engine)) {
 		worker_stopped(worker);

@@ -137,7 +137,7 @@ is_steady(const struct supervisor *supervisor)
 
 		if (child->plan->file_count > 0 &&
 		    (child->state != CHILD_READY ||
-			child->file_report.files[0].key[0] == '\0'))
+			!child->file_report.files[0].is_used))
 			return false;
 	}
 	return supervisor->state == SUPERVISOR_SERVING &&

@@ -119,7 +119,7 @@ reexec_close(struct reexec *reexec)
 bool
 reexec_has(const struct reexec *reexec, const char *key)
 {
-	return reexec->left != NULL && settings_has(reexec->left, key);
+	return reexec->left != NULL && settings_has_named(reexec->left, key);
 }
 
 /* The settings of the program before this one. */
@@ -136,7 +136,7 @@ read_settings(const struct reexec *reexec, struct config *out)
 		/* One of a newer release may have a word that is unknown. */
 		if (reexec_has(reexec, key))
 			(void)!config_set(out, (enum config_key)i,
-			    settings_string(reexec->left, key),
+			    settings_named_string(reexec->left, key),
 			    CONFIG_FROM_FILE, "the previous server", &ignored);
 	}
 }
@@ -179,9 +179,9 @@ get_left(const struct reexec *reexec, size_t i, int *fd, const char **name)
 	snprintf(key, sizeof(key), "fd_%zu", i);
 	if (!reexec_has(reexec, key))
 		return false;
-	*fd = (int)settings_u64(reexec->left, key);
+	*fd = (int)settings_named_u64(reexec->left, key);
 	snprintf(key, sizeof(key), "fd_%zu_name", i);
-	*name = settings_string(reexec->left, key);
+	*name = settings_named_string(reexec->left, key);
 	return true;
 }
 
@@ -232,7 +232,7 @@ take_programs(const struct reexec *reexec, struct programs *programs)
 	int fd;
 
 	snprintf(programs->folder, sizeof(programs->folder), "%s",
-	    settings_string(reexec->left, "program_folder"));
+	    settings_named_string(reexec->left, "program_folder"));
 	for (size_t i = 0; get_left(reexec, i, &fd, &name); i++)
 		if (strncmp(name, "program.", 8) == 0)
 			programs_add(
@@ -249,7 +249,7 @@ reexec_open_programs(
 		return err->code;
 	if (reexec_has(reexec, "start_path"))
 		snprintf(programs->start_path, sizeof(programs->start_path),
-		    "%s", settings_string(reexec->left, "start_path"));
+		    "%s", settings_named_string(reexec->left, "start_path"));
 	else
 		programs_find_start(programs,
 		    reexec->argument_count > 0 ? reexec->arguments[0] : "");
@@ -264,8 +264,8 @@ reexec_find_duty(const struct reexec *reexec, enum worker_role role)
 	snprintf(key, sizeof(key), "was_ready.%s", roles[role].name);
 	if (!reexec_is_on_trial(reexec) || !reexec_has(reexec, key))
 		return CHILD_MAY_FAIL;
-	return settings_u64(reexec->left, key) != 0 ? CHILD_MUST_SERVE
-						    : CHILD_MAY_FAIL;
+	return settings_named_u64(reexec->left, key) != 0 ? CHILD_MUST_SERVE
+							  : CHILD_MAY_FAIL;
 }
 
 bool
@@ -353,15 +353,15 @@ answer(const struct reexec *reexec, struct reload_outcome *outcome)
 	int client = find_left(reexec, "client");
 	struct buffer text = {0};
 	const struct handover_totals totals = {
-	    .passed = settings_u64(reexec->left, "passed"),
-	    .closed = settings_u64(reexec->left, "closed")};
+	    .passed = settings_named_u64(reexec->left, "passed"),
+	    .closed = settings_named_u64(reexec->left, "closed")};
 	char reason[400];
 
 	if (reexec_has(reexec, "reason")) {
 		snprintf(reason, sizeof(reason),
 		    "the new server failed to start, and the previous one "
 		    "keeps running: %s",
-		    settings_string(reexec->left, "reason"));
+		    settings_named_string(reexec->left, "reason"));
 		reload_outcome_add_closed(totals, reason, sizeof(reason));
 		log_event(LOG_ERROR, "not_renewed", "reason=\"%s\"", reason);
 		reload_outcome_fail(outcome, reason);
@@ -371,7 +371,7 @@ answer(const struct reexec *reexec, struct reload_outcome *outcome)
 		    "text=\"version " KVSTORE_VERSION
 		    " has replaced the previous server\"");
 		buffer_printf(
-		    &text, "%s", settings_string(reexec->left, "answer"));
+		    &text, "%s", settings_named_string(reexec->left, "answer"));
 		reload_outcome_succeed(outcome, totals);
 	}
 	buffer_append_byte(&text, '\n');
@@ -420,7 +420,7 @@ leave_settings(struct buffer *text, const struct config *config)
 
 		snprintf(key, sizeof(key), "config.%s",
 		    schema_key((enum config_key)i)->path);
-		settings_add(
+		settings_add_named(
 		    text, key, "%s", config_text(config, (enum config_key)i));
 	}
 }
@@ -566,9 +566,9 @@ leave(struct buffer *text, size_t *count, const char *name, int fd)
 	copy = dup(fd);
 	CHECK(copy >= 0);
 	snprintf(key, sizeof(key), "fd_%zu", *count);
-	settings_add(text, key, "%d", copy);
+	settings_add_named(text, key, "%d", copy);
 	snprintf(key, sizeof(key), "fd_%zu_name", (*count)++);
-	settings_add(text, key, "%s", name);
+	settings_add_named(text, key, "%s", name);
 }
 
 static void
@@ -591,15 +591,16 @@ leave_all(struct buffer *text, const struct supervisor *supervisor, int client)
 		    name, sizeof(name), "program.%s", programs->list[i].name);
 		leave(text, count, name, programs->list[i].fd);
 	}
-	settings_add(text, "program_folder", "%s", programs->folder);
-	settings_add(text, "start_path", "%s", programs->start_path);
+	settings_add_named(text, "program_folder", "%s", programs->folder);
+	settings_add_named(text, "start_path", "%s", programs->start_path);
 	for (size_t i = 0; i < supervisor->child_count; i++) {
 		const struct child *child = &supervisor->children[i];
 		const struct role *role = &roles[child->plan->role];
 
 		snprintf(name, sizeof(name), "was_ready.%s", role->name);
 		if (role->is_optional)
-			settings_add(text, name, "%d", child_serves(child));
+			settings_add_named(
+			    text, name, "%d", child_serves(child));
 	}
 }
 
@@ -633,10 +634,10 @@ reexec_leave_answer(struct supervisor *supervisor)
 	if (buffer_size(answer) == 0)
 		return;
 	reload_outcome_print_totals(totals, answer);
-	settings_add(&lines, "answer", "%.*s}", (int)buffer_size(answer),
+	settings_add_named(&lines, "answer", "%.*s}", (int)buffer_size(answer),
 	    (const char *)answer->data);
-	settings_add(&lines, "passed", "%" PRIu64, totals.passed);
-	settings_add(&lines, "closed", "%" PRIu64, totals.closed);
+	settings_add_named(&lines, "passed", "%" PRIu64, totals.passed);
+	settings_add_named(&lines, "closed", "%" PRIu64, totals.closed);
 	CHECK(write(reexec->file, lines.data, lines.end) == (ssize_t)lines.end);
 	buffer_deinit(&lines);
 }
@@ -675,7 +676,7 @@ reexec_return(struct reexec *reexec, const char *reason)
 
 	if (!reexec_is_on_trial(reexec))
 		return false;
-	settings_add(&line, "reason", "%s", reason);
+	settings_add_named(&line, "reason", "%s", reason);
 	(void)!write(reexec->file, line.data, line.end);
 	buffer_deinit(&line);
 	reexec->next = find_left(reexec, "program." PROGRAM_SERVER);

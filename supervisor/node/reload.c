@@ -53,7 +53,7 @@ find_change(const struct reload *reload, const struct child *child,
 	    !(reload->has_new_password && plan_applies_password(next)))
 		return WORKER_UNCHANGED;
 	return child->state == CHILD_READY &&
-		live_settings_suffice(child->plan, next)
+		!plan_needs_restart(child->plan, next)
 	    ? WORKER_RECONFIGURED
 	    : WORKER_RESTARTED;
 }

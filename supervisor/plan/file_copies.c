@@ -100,8 +100,8 @@ file_copies_find_verdict(
     const struct file_report *report, const struct plan_file *file)
 {
 	for (size_t i = 0; i < FILE_REPORT_FILES_MAX; i++)
-		if (strncmp(report->files[i].key, file->key,
-			FILE_REPORT_KEY_BYTES) == 0)
+		if (report->files[i].is_used &&
+		    report->files[i].key == file->key)
 			return &report->files[i];
 	return NULL;
 }
@@ -224,7 +224,7 @@ file_copies_pack_for_worker(const struct file_copies *copies,
 
 		if (copy == NULL)
 			continue;
-		sized_append(&records, slice_of_string(file->key));
+		u32_append(&records, file->key);
 		append_content(&records, copy);
 	}
 	return seal_records(&records);

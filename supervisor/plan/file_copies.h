@@ -45,7 +45,7 @@ void file_copies_update(struct file_copies *copies, const struct config *config,
 void file_copies_prune(struct file_copies *copies, const struct config *config,
     const bool is_needed[CONFIG_KEY_COUNT]);
 
-/* Returns a worker's `copies_fd`, which the caller closes; -1 if none. */
+/* Returns a worker's COPIES_FD, which the caller closes; -1 if none. */
 int file_copies_pack_for_worker(const struct file_copies *copies,
     const struct config *config, const struct worker_plan *plan);
 

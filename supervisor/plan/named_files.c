@@ -33,6 +33,15 @@ static const enum config_key keys[] = {CONFIG_PORT_TLS_CERTIFICATE,
 #define KEYS (sizeof(keys) / sizeof(keys[0]))
 
 bool
+named_files_has(enum config_key key)
+{
+	for (size_t i = 0; i < KEYS; i++)
+		if (keys[i] == key)
+			return true;
+	return false;
+}
+
+bool
 named_files_is_hidden(const char *path)
 {
 	/* access() asks for the user, without the rights of the process. */

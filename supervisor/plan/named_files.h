@@ -26,6 +26,9 @@ struct config;
 enum status
 named_files_check(const struct config *config, struct error *err) MUST_CHECK;
 
+/* Returns true for a setting that names one of these files. */
+bool named_files_has(enum config_key key);
+
 /* Finds those to be copied, and when they last changed (plan.h). */
 void named_files_find_copied(
     const struct config *config, uint64_t copied_ns[CONFIG_KEY_COUNT]);

@@ -26,7 +26,7 @@ struct config;
  * Lock, metrics, seven listeners and four files, and for the exporter each
  * one's metrics.
  */
-/* Includes the two descriptors of a handover channel, and `copies_fd`. */
+/* Includes the two descriptors of a handover channel, and COPIES_FD. */
 #define PLAN_FDS_MAX (16 + PLAN_WORKERS_MAX)
 
 enum plan_fd_kind {
@@ -44,8 +44,8 @@ struct plan_fd {
 
 /* A file that a worker reads. */
 struct plan_file {
-	const char *key; /* of the worker's setting */
-	enum config_key setting;
+	enum config_key key; /* by which the worker knows it */
+	enum config_key setting; /* that names it; differs only by a default */
 };
 
 struct worker_plan {
@@ -56,6 +56,7 @@ struct worker_plan {
 	struct plan_file files[FILE_REPORT_FILES_MAX];
 	size_t file_count;
 	struct buffer settings; /* the text of its SETTINGS message */
+	struct buffer fixed_settings; /* the lines that are not live */
 };
 
 /*
@@ -109,5 +110,9 @@ void plan_close(struct plan *plan);
 
 /* Returns true for the worker that applies auth.password_file. */
 bool plan_applies_password(const struct worker_plan *plan);
+
+/* Returns false if a running worker can change from one plan to the other. */
+bool plan_needs_restart(
+    const struct worker_plan *before, const struct worker_plan *after);
 
 #endif

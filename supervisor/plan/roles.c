@@ -52,3 +52,27 @@ const struct role roles[WORKER_ROLE_COUNT] = {
 	.has_listener = true, .listener = LISTENER_METRICS},
 };
 /* clang-format on */
+
+#define ARCHIVER ROLE_BIT(WORKER_ARCHIVER)
+#define EXPORTER ROLE_BIT(WORKER_EXPORTER)
+#define HTTP ROLE_BIT(WORKER_HTTP)
+#define INDEXER ROLE_BIT(WORKER_INDEXER)
+#define REPLICATOR ROLE_BIT(WORKER_REPLICATOR)
+#define SAVER ROLE_BIT(WORKER_SAVER)
+#define SCRIPT ROLE_BIT(WORKER_SCRIPT)
+#define SHARDER ROLE_BIT(WORKER_SHARDER)
+#define STORAGED ROLE_BIT(WORKER_STORAGED)
+#define TCP ROLE_BIT(WORKER_TCP)
+#define FRONTENDS (HTTP | TCP)
+#define PORTS (FRONTENDS | EXPORTER)
+#define ALL (ROLE_BIT(WORKER_ROLE_COUNT) - 1)
+#define NONE 0
+
+const struct recipients recipients[DERIVED_KEY_END] = {
+#define CONFIG_KEY(                                                   \
+    name, type, path, flag, text, least, most, words, to, live, help) \
+	[CONFIG_##name] = {to, live},
+#define DERIVED(name, to, live) [DERIVED_##name] = {to, live},
+#include "common/worker/schema.def"
+#include "common/worker/derived.def"
+};

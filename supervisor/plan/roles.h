@@ -80,6 +80,13 @@ struct role {
 	bool is_optional;
 };
 
+/* The columns of schema.def and derived.def, as ROLE_BIT() of each role. */
+struct recipients {
+	unsigned roles;
+	unsigned live;
+};
+
+extern const struct recipients recipients[DERIVED_KEY_END];
 extern const struct listener_kind listener_kinds[LISTENER_COUNT];
 extern const struct role roles[WORKER_ROLE_COUNT];
 

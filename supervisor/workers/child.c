@@ -184,11 +184,11 @@ send_settings(const struct child *child, struct error *err)
 
 	buffer_append_slice(&text, buffer_slice(&child->plan->settings));
 	if (child->copies_fd != 0)
-		settings_add(&text, "copies_fd", "%zu", child->copies_fd);
+		settings_add(&text, DERIVED_COPIES_FD, "%zu", child->copies_fd);
 	if (child->awaits_handover)
-		settings_add(&text, "awaits_handover", "1");
+		settings_add(&text, DERIVED_AWAITS_HANDOVER, "1");
 	if (child->has_inherited_channel)
-		settings_add(&text, "handover_fd", "%zu",
+		settings_add(&text, DERIVED_HANDOVER_FD, "%zu",
 		    CONTROL_FD + 1 + child->plan->fd_count);
 	status = control_message_send(
 	    child->control_fd, CONTROL_SETTINGS, buffer_slice(&text), err);

@@ -1,23 +1,18 @@
 /*
- * live_settings - the settings that a running worker takes without a restart.
+ * live_settings - applies changed settings to a running worker.
  *
  * The supervisor sends the worker all of its settings again, and the worker
- * confirms them. A worker that is not ready, or for which any other setting
- * changes, is restarted instead.
+ * confirms them. A worker that is not ready, or for which a setting changes
+ * that is not live (common/worker/schema.def), is restarted instead.
  */
 #ifndef SUPERVISOR_WORKERS_LIVE_SETTINGS_H
 #define SUPERVISOR_WORKERS_LIVE_SETTINGS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct child;
 struct config;
 struct worker_plan;
-
-/* Returns true if a running worker can change from one plan to the other. */
-bool live_settings_suffice(
-    const struct worker_plan *before, const struct worker_plan *after);
 
 /* Sends a ready child the settings of its plan. It is killed if that fails. */
 void live_settings_send(const struct config *config, struct child *child);

@@ -35,7 +35,7 @@ start(struct stage *stage)
 
 	worker_settings_storaged(
 	    &settings, &stage->folders, stage->sink, false);
-	settings_add(&settings, "disk_soft_bytes", "1");
+	settings_add(&settings, CONFIG_DISK_SOFT_LIMIT, "1");
 	worker_process_start(&stage->worker, "storaged", &settings);
 	worker_process_await_ready(&stage->worker);
 	buffer_deinit(&settings);

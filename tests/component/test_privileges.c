@@ -443,10 +443,10 @@ enter(const char *role)
 	struct buffer text = {0};
 	struct error err;
 
-	settings_add(&text, "name", "it");
-	settings_add(&text, "role", "%s", role);
-	settings_add(&text, "data_dir", "%s", data);
-	settings_add(&text, "runtime_dir", "%s", runtime);
+	settings_add(&text, DERIVED_NAME, "it");
+	settings_add(&text, DERIVED_ROLE, "%s", role);
+	settings_add(&text, CONFIG_DATA_DIR, "%s", data);
+	settings_add(&text, CONFIG_RUNTIME_DIR, "%s", runtime);
 	CHECK(
 	    settings_parse(buffer_slice(&text), &settings, &err) == STATUS_OK);
 	sandbox_enter(settings);

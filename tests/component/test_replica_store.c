@@ -40,7 +40,7 @@ start_worker(struct stage *stage, bool is_replicated)
 
 	worker_settings_storaged(
 	    &settings, &stage->folders, stage->sink, is_replicated);
-	settings_add(&settings, "disk_soft_bytes", "1");
+	settings_add(&settings, CONFIG_DISK_SOFT_LIMIT, "1");
 	worker_process_start(&stage->worker, "storaged", &settings);
 	worker_process_await_ready(&stage->worker);
 	buffer_deinit(&settings);

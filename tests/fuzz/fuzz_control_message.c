@@ -25,8 +25,9 @@ write_again(const struct settings *settings, struct slice text)
 		char *key = strndup(
 		    (const char *)rest.data, (size_t)(equals - rest.data));
 
-		CHECK(settings_has(settings, key));
-		settings_add(&again, key, "%s", settings_string(settings, key));
+		CHECK(settings_has_named(settings, key));
+		settings_add_named(
+		    &again, key, "%s", settings_named_string(settings, key));
 		free(key);
 		rest = slice_of(rest.data + size, rest.size - size);
 	}

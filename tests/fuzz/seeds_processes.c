@@ -131,9 +131,9 @@ seed_messages(void)
 		ipc_header_encode(bytes, types[i], STATUS_IO, 8);
 		seed_write("ipc_message", slice_of(bytes, sizeof(bytes)));
 	}
-	settings_add(&settings, "name", "http-%d", 0);
-	settings_add(&settings, "log_level", "info");
-	settings_add(&settings, "data.dir", "/a\\b\nc=d");
+	settings_add_named(&settings, "name", "http-%d", 0);
+	settings_add_named(&settings, "log_level", "info");
+	settings_add_named(&settings, "data.dir", "/a\\b\nc=d");
 	seed_write("control_message", buffer_slice(&settings));
 	control_message_encode(&packet, CONTROL_HEARTBEAT, slice_of("", 0));
 	seed_write("control_message", buffer_slice(&packet));

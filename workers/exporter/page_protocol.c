@@ -213,7 +213,7 @@ look_at_node(const struct front *front)
 	    front->stage == FRONT_SERVES;
 
 	node_probe_set_hold(pages->probe,
-	    is_shutdown ? 0 : settings_u64(front->settings, "hold_ms"));
+	    is_shutdown ? 0 : settings_u64(front->settings, DERIVED_HOLD_MS));
 	return node_probe_look(pages->probe);
 }
 
@@ -293,8 +293,9 @@ static struct group_monitor *
 groups_open(struct front *front)
 {
 	const struct settings *settings = front->settings;
-	const char *access = settings_string(settings, "access");
-	const char *detail = settings_string(settings, "consumer_groups");
+	const char *access = settings_string(settings, CONFIG_ACCESS);
+	const char *detail =
+	    settings_string(settings, CONFIG_METRICS_CONSUMER_GROUPS);
 	bool are_keys_public = strcmp(access, "open") == 0 ||
 	    (strcmp(access, "local") == 0 && !front->is_open_to_all);
 
@@ -309,36 +310,30 @@ static struct node_probe *
 probe_open(const struct settings *settings, const struct group_monitor *groups,
     struct slot_monitor *slots)
 {
-	size_t count = (size_t)settings_u64(settings, "segments");
+	size_t count = (size_t)settings_u64(settings, DERIVED_SEGMENTS);
 	int *fds = mem_new_array(count + 1, sizeof(*fds));
 	struct node_probe_options options = {
-	    .node_id = settings_string(settings, "node_id"),
-	    .store_id = settings_string(settings, "store_id"),
-	    .runtime_directory = settings_string(settings, "runtime_dir"),
-	    .data_directory = settings_string(settings, "data_dir"),
+	    .node_id = settings_string(settings, CONFIG_NODE_ID),
+	    .store_id = settings_string(settings, DERIVED_STORE_ID),
+	    .runtime_directory = settings_string(settings, CONFIG_RUNTIME_DIR),
+	    .data_directory = settings_string(settings, CONFIG_DATA_DIR),
 	    .clock = &clock_system,
 	    .server_pid = (uint32_t)getppid(),
 	    .segment_fds = fds,
 	    .segment_count = count,
 	    .groups = groups != NULL ? group_monitor_stats(groups) : NULL,
 	    .slots = slots,
-	    .http_address = settings_has(settings, "http_addr")
-		? settings_string(settings, "http_addr")
-		: NULL,
-	    .hold_ms = settings_u64(settings, "hold_ms"),
-	    .has_shards = settings_has(settings, "shards"),
-	    .instance_id = settings_has(settings, "instance_id")
-		? settings_u64(settings, "instance_id")
-		: 0,
+	    .http_address =
+		settings_string_or(settings, DERIVED_HTTP_ADDR, NULL),
+	    .hold_ms = settings_u64(settings, DERIVED_HOLD_MS),
+	    .has_shards = settings_is(settings, CONFIG_SHARDS_ENABLED, "yes"),
+	    .instance_id = settings_u64_or(settings, DERIVED_INSTANCE_ID, 0),
 	};
 	struct node_probe *probe;
 
-	for (size_t i = 0; i < count; i++) {
-		char key[32];
-
-		snprintf(key, sizeof(key), "segment_%zu_fd", i);
-		fds[i] = (int)settings_u64(settings, key);
-	}
+	for (size_t i = 0; i < count; i++)
+		fds[i] =
+		    (int)(settings_u64(settings, DERIVED_FIRST_SEGMENT) + i);
 	probe = node_probe_open(&options);
 	mem_free(fds);
 	return probe;
@@ -350,8 +345,8 @@ logins_open(struct front *front)
 {
 	const struct view_reader_options options = {
 	    .runtime_directory =
-		settings_string(front->settings, "runtime_dir"),
-	    .data_directory = settings_string(front->settings, "data_dir"),
+		settings_string(front->settings, CONFIG_RUNTIME_DIR),
+	    .data_directory = settings_string(front->settings, CONFIG_DATA_DIR),
 	    .clock = &clock_system,
 	};
 
@@ -365,21 +360,21 @@ pages_open(struct front *front, struct net_options *options)
 {
 	const struct settings *settings = front->settings;
 	struct pages *pages = mem_new(sizeof(*pages));
-	const char *access = settings_string(settings, "metrics_access");
+	const char *access = settings_string(settings, CONFIG_METRICS_ACCESS);
 
 	logins_open(front);
 	if (strcmp(access, "auth") != 0)
 		front->is_open_to_all = strcmp(access, "local") != 0;
-	else if (strcmp(settings_string(settings, "access"), "users") == 0 &&
-	    !settings_has(settings, "other_hosts"))
+	else if (settings_is(settings, CONFIG_ACCESS, "users") &&
+	    !settings_has(settings, CONFIG_OTHER_HOSTS))
 		front->needs_names = front->is_open_to_all = true;
-	if (settings_has(settings, "token_file"))
-		pages->token =
-		    scrape_token_open(settings_string(settings, "token_file"));
+	if (settings_has(settings, CONFIG_METRICS_TOKEN_FILE))
+		pages->token = scrape_token_open(
+		    settings_string(settings, CONFIG_METRICS_TOKEN_FILE));
 	pages->hosts = http_hosts_open(settings);
 	pages->limits.hosts = pages->hosts;
 	pages->groups = groups_open(front);
-	if (settings_has(settings, "shards"))
+	if (settings_is(settings, CONFIG_SHARDS_ENABLED, "yes"))
 		pages->slots = slot_monitor_start(front);
 	pages->probe = probe_open(settings, pages->groups, pages->slots);
 	options->input_bytes_max = INPUT_BYTES_MAX;

@@ -47,7 +47,7 @@ scrape_token_open(const char *path)
 	struct scrape_token *token = mem_new(sizeof(*token));
 
 	token->path = mem_dup_string(path);
-	token->file = (struct accepted_file){.key = "token_file",
+	token->file = (struct accepted_file){.key = CONFIG_METRICS_TOKEN_FILE,
 	    .path = token->path,
 	    .bytes_max = BYTES_MAX,
 	    .parse = parse_token,

@@ -216,10 +216,10 @@ static void
 init_shared(struct index_shared *shared, const struct settings *settings)
 {
 	struct view_reader_options options = {
-	    .runtime_directory = settings_string(settings, "runtime_dir"),
-	    .data_directory = settings_string(settings, "data_dir"),
+	    .runtime_directory = settings_string(settings, CONFIG_RUNTIME_DIR),
+	    .data_directory = settings_string(settings, CONFIG_DATA_DIR),
 	    .clock = &clock_system,
-	    .goes_by_store_clock = settings_has(settings, "replicated"),
+	    .goes_by_store_clock = settings_has(settings, DERIVED_REPLICATED),
 	    .cache_bytes = CACHE_BYTES,
 	};
 
@@ -227,7 +227,7 @@ init_shared(struct index_shared *shared, const struct settings *settings)
 	store_source_init(&shared->source, shared->view);
 	segment_writer_init(&shared->writer, options.data_directory,
 	    options.runtime_directory,
-	    (uint32_t)settings_u64(settings, "segment_documents"));
+	    (uint32_t)settings_u64(settings, CONFIG_SEGMENT_DOCUMENTS));
 	shared->languages = languages_create();
 	shared->change_bytes_max =
 	    memory_budget(BUDGET_CHANGED_KEYS, CHANGE_BYTES_MAX);
@@ -237,7 +237,7 @@ init_shared(struct index_shared *shared, const struct settings *settings)
 static bool
 paces_writes(const struct settings *settings)
 {
-	return strcmp(settings_string(settings, "pace_writes"), "yes") == 0;
+	return settings_is(settings, CONFIG_PACE_WRITES, "yes");
 }
 
 static enum status
@@ -255,13 +255,13 @@ on_start(void *context, struct worker *worker, struct error *err)
 	init_shared(&indexer->shared, settings);
 	indexer->follower.catalog = &indexer->catalog;
 	indexer->follower.runtime_directory =
-	    settings_string(settings, "runtime_dir");
+	    settings_string(settings, CONFIG_RUNTIME_DIR);
 	query_queue_init(&indexer->queue, &indexer->follower);
 	indexer->queue.cursors.directory =
 	    indexer->shared.writer.pool.directory;
 	indexer->shared.cursors = &indexer->queue.cursors;
-	indexer->damage =
-	    damage_reporter_create(loop, settings_string(settings, "sink"));
+	indexer->damage = damage_reporter_create(
+	    loop, settings_string(settings, DERIVED_SINK));
 	indexer->turn_timer = loop_timer_create(loop, run_turn, indexer);
 	indexer->tick_timer = loop_timer_create(loop, on_tick, indexer);
 	indexer->save_timer = loop_timer_create(loop, stop_when_saved, indexer);

@@ -273,7 +273,7 @@ on_stop(void *context, struct worker *worker)
 
 	saver->needs_final_save = saver->rules.size > 0;
 	saver->stop_deadline_ms = get_now_ms(saver) +
-	    settings_u64(worker_settings(worker), "stop_ms") / 2;
+	    settings_u64(worker_settings(worker), DERIVED_STOP_MS) / 2;
 	loop_timer_start(saver->timer, 0);
 }
 
@@ -285,23 +285,24 @@ on_start(void *context, struct worker *worker, struct error *err)
 	struct loop *loop = worker_loop(worker);
 	struct saver *saver = context;
 
-	saver->runtime_directory = settings_string(settings, "runtime_dir");
+	saver->runtime_directory =
+	    settings_string(settings, CONFIG_RUNTIME_DIR);
 	saver->worker = worker;
 	saver->saved_ms = get_now_ms(saver);
 	saver->timer = loop_timer_create(loop, on_timer, saver);
-	if (settings_has(settings, "rdb_rules")) {
-		saver->rules =
-		    slice_of_string(settings_string(settings, "rdb_rules"));
+	if (settings_has(settings, CONFIG_RDB_RULES)) {
+		saver->rules = slice_of_string(
+		    settings_string(settings, CONFIG_RDB_RULES));
 		loop_timer_start(saver->timer, RULES_INTERVAL_MS);
 	}
 	usage_reader_init(&saver->usage, saver->runtime_directory);
 	saver->executor = executor_create(nice, 1);
 	saver->watch = loop_executor_start(loop, saver->executor);
-	saver->dump =
-	    (struct dump_file){.path = settings_string(settings, "rdb_file"),
-		.data_directory = settings_string(settings, "data_dir"),
-		.store_id = settings_string(settings, "store_id"),
-		.stop = executor_stop(saver->executor)};
+	saver->dump = (struct dump_file){
+	    .path = settings_string(settings, CONFIG_RDB_FILE),
+	    .data_directory = settings_string(settings, CONFIG_DATA_DIR),
+	    .store_id = settings_string(settings, DERIVED_STORE_ID),
+	    .stop = executor_stop(saver->executor)};
 	saver->start = (struct loop_task){.run = start_save, .context = saver};
 	saver->job = (struct executor_job){.name = "save",
 	    .run = write_file,

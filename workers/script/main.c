@@ -271,11 +271,11 @@ static void
 open_store(struct script_worker *scripts, const struct settings *settings)
 {
 	struct view_reader_options options = {
-	    .runtime_directory = settings_string(settings, "runtime_dir"),
-	    .data_directory = settings_string(settings, "data_dir"),
+	    .runtime_directory = settings_string(settings, CONFIG_RUNTIME_DIR),
+	    .data_directory = settings_string(settings, CONFIG_DATA_DIR),
 	    .clock = &clock_system,
-	    .cache_bytes = settings_u64(settings, "cache_bytes"),
-	    .goes_by_store_clock = settings_has(settings, "replicated"),
+	    .cache_bytes = settings_u64(settings, CONFIG_CACHE_SIZE),
+	    .goes_by_store_clock = settings_has(settings, DERIVED_REPLICATED),
 	};
 	struct access_log *log;
 	struct tcp_store store;
@@ -293,16 +293,18 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	store.lookups = &scripts->lookups;
 	store.exact_counts = scripts->counts =
 	    exact_counts_create(scripts->view);
-	resp_number_set_format(settings_string(settings, "number_format"));
+	resp_number_set_format(
+	    settings_string(settings, CONFIG_TCP_NUMBER_FORMAT));
 	scripts->server = (struct tcp_server){
 	    .settings = settings,
-	    .databases = (unsigned)settings_u64(settings, "databases"),
-	    .key_bytes_max = settings_u64(settings, "key_bytes_max"),
-	    .value_bytes_max = settings_u64(settings, "value_bytes_max"),
-	    .payload_bytes_max = settings_u64(settings, "batch_bytes_max"),
+	    .databases = (unsigned)settings_u64(settings, CONFIG_DATABASES),
+	    .key_bytes_max = settings_u64(settings, CONFIG_KEY_SIZE_MAX),
+	    .value_bytes_max = settings_u64(settings, CONFIG_VALUE_SIZE_MAX),
+	    .payload_bytes_max = settings_u64(settings, CONFIG_BATCH_SIZE_MAX),
 	};
-	scripts->subscriptions = subscription_reader_create(
-	    options.runtime_directory, settings_u64(settings, "tcp_workers"));
+	scripts->subscriptions =
+	    subscription_reader_create(options.runtime_directory,
+		settings_u64(settings, CONFIG_TCP_WORKERS));
 	scripts->round = script_round_create(
 	    &store, &scripts->server, scripts->subscriptions);
 	script_round_watch_reads(scripts->round, &scripts->reader);
@@ -317,7 +319,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 	struct ipc_server_options ipc = {
 	    .path = path, .on_request = on_request, .context = scripts};
 	struct script_watchdog_options watchdog = {
-	    .limit_ms = settings_u64(settings, "script_timeout_ms"),
+	    .limit_ms = settings_u64(settings, CONFIG_SCRIPT_TIMEOUT),
 	    .on_slow = on_slow,
 	    .is_wanted = is_wanted,
 	    .on_limit = on_limit,
@@ -329,8 +331,8 @@ on_start(void *context, struct worker *worker, struct error *err)
 	    pin_timer_create(worker_loop(worker), scripts->view, NULL, NULL);
 	script_watchdog_open(&watchdog);
 	snprintf(path, sizeof(path), "%s/%s.sock",
-	    settings_string(settings, "runtime_dir"),
-	    settings_string(settings, "name"));
+	    settings_string(settings, CONFIG_RUNTIME_DIR),
+	    settings_string(settings, DERIVED_NAME));
 	if (ipc_server_create(worker_loop(worker), &ipc, &scripts->ipc, err) !=
 	    STATUS_OK)
 		return err->code;
@@ -347,7 +349,7 @@ on_settings(void *context, const struct settings *settings, struct error *err)
 	struct script_worker *scripts = context;
 
 	view_reader_resize_cache(
-	    scripts->view, settings_u64(settings, "cache_bytes"));
+	    scripts->view, settings_u64(settings, CONFIG_CACHE_SIZE));
 	script_round_read_budget(scripts->round);
 	return STATUS_OK;
 }

@@ -66,8 +66,8 @@ on_stop(void *context, struct worker *worker)
 	struct sharder *sharder = context;
 
 	sharder->stop_deadline_ms = loop_now_ms(worker_loop(worker)) +
-	    u64_min(
-		STOP_MS, settings_u64(worker_settings(worker), "stop_ms") / 2);
+	    u64_min(STOP_MS,
+		settings_u64(worker_settings(worker), DERIVED_STOP_MS) / 2);
 	loop_timer_start(sharder->stop_timer, STOP_INTERVAL_MS);
 }
 
@@ -81,13 +81,14 @@ on_start(void *context, struct worker *worker, struct error *err)
 	sharder->worker = worker;
 	sharder->state = sharder_state_create();
 	sharder->stop_timer = loop_timer_create(loop, on_stop_timer, sharder);
-	if (inbox_create(loop, settings_string(settings, "runtime_dir"),
+	if (inbox_create(loop, settings_string(settings, CONFIG_RUNTIME_DIR),
 		sharder->state, &sharder->inbox, err) != STATUS_OK ||
-	    start_gate_take(settings_string(settings, "runtime_dir"),
+	    start_gate_take(settings_string(settings, CONFIG_RUNTIME_DIR),
 		&sharder->gate, err) != STATUS_OK)
 		return err->code;
 	sharder_state_set_stall_file(sharder->state,
-	    move_stall_create_file(settings_string(settings, "runtime_dir")));
+	    move_stall_create_file(
+		settings_string(settings, CONFIG_RUNTIME_DIR)));
 	sharder->credentials = shard_credentials_watch(loop, settings);
 	/* This enters the sandbox, which only later threads inherit. */
 	worker_ready(worker);

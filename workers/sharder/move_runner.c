@@ -121,7 +121,7 @@ note_damage(struct move_runner *runner, struct error *err)
 {
 	char path[PATH_BYTES_MAX];
 
-	path_join(path, settings_string(runner->settings, "runtime_dir"),
+	path_join(path, settings_string(runner->settings, CONFIG_RUNTIME_DIR),
 	    "sink-0.sock");
 	if (runner->damage == NULL)
 		runner->damage = damage_reporter_create(runner->loop, path);
@@ -293,8 +293,8 @@ take_turn(struct move_runner *runner, struct error *err)
 	}
 	if (runner->sink == NULL &&
 	    move_sink_create(runner->loop,
-		settings_string(runner->settings, "runtime_dir"), on_outcome,
-		runner, &runner->sink, err) != STATUS_OK)
+		settings_string(runner->settings, CONFIG_RUNTIME_DIR),
+		on_outcome, runner, &runner->sink, err) != STATUS_OK)
 		return err->code;
 	perform(runner);
 	return STATUS_OK;
@@ -333,8 +333,9 @@ run_moves(void *context)
 	struct move_runner *runner = context;
 	const struct view_reader_options options = {
 	    .runtime_directory =
-		settings_string(runner->settings, "runtime_dir"),
-	    .data_directory = settings_string(runner->settings, "data_dir"),
+		settings_string(runner->settings, CONFIG_RUNTIME_DIR),
+	    .data_directory =
+		settings_string(runner->settings, CONFIG_DATA_DIR),
 	    .clock = &clock_system,
 	    .goes_by_store_clock = runner->is_cluster,
 	    .cache_bytes = CACHE_BYTES};

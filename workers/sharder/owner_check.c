@@ -94,13 +94,14 @@ read_current(struct owner_check *check, struct error *err)
 static enum status
 read_sequence(const struct owner_check *check, uint64_t *out, struct error *err)
 {
-	struct view_reader *reader = view_reader_create(
-	    &(struct view_reader_options){.runtime_directory = settings_string(
-					      check->settings, "runtime_dir"),
-		.data_directory = settings_string(check->settings, "data_dir"),
-		.clock = &clock_system,
-		.goes_by_store_clock = check->report->is_cluster,
-		.cache_bytes = CACHE_BYTES});
+	struct view_reader *reader = view_reader_create(&(
+	    struct view_reader_options){
+	    .runtime_directory =
+		settings_string(check->settings, CONFIG_RUNTIME_DIR),
+	    .data_directory = settings_string(check->settings, CONFIG_DATA_DIR),
+	    .clock = &clock_system,
+	    .goes_by_store_clock = check->report->is_cluster,
+	    .cache_bytes = CACHE_BYTES});
 	enum status status = view_reader_refresh(reader, err);
 
 	if (status == STATUS_OK)

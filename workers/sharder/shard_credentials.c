@@ -25,12 +25,9 @@ struct password_reading {
 static struct accepted_file
 describe_authority(const struct settings *settings)
 {
-	struct accepted_file file = {.key = "tls_authority"};
-
-	if (settings_has(settings, file.key) &&
-	    settings_string(settings, file.key)[0] != '\0')
-		file.path = settings_string(settings, file.key);
-	return file;
+	return (struct accepted_file){.key = CONFIG_SHARDS_TLS_AUTHORITY,
+	    .path = settings_string_or(
+		settings, CONFIG_SHARDS_TLS_AUTHORITY, NULL)};
 }
 
 static void
@@ -60,7 +57,7 @@ on_timer(void *context)
 	struct error reported;
 
 	check_authority(credentials);
-	if (settings_has(credentials->settings, "password_file"))
+	if (settings_has(credentials->settings, CONFIG_SHARDS_PASSWORD_FILE))
 		(void)!shard_credentials_read_password(
 		    credentials->settings, &password, &reported);
 	buffer_forget(&password);
@@ -105,14 +102,15 @@ shard_credentials_read_password(
     const struct settings *settings, struct buffer *out, struct error *err)
 {
 	struct password_reading reading = {.out = out};
-	struct accepted_file file = {.key = "password_file",
+	struct accepted_file file = {.key = CONFIG_SHARDS_PASSWORD_FILE,
 	    .bytes_max = PASSWORD_FILE_BYTES_MAX,
 	    .parse = parse_password,
 	    .context = &reading};
 
-	if (settings_has(settings, "password")) {
+	if (settings_has(settings, CONFIG_SHARDS_PASSWORD)) {
 		buffer_append_slice(out,
-		    slice_of_string(settings_string(settings, "password")));
+		    slice_of_string(
+			settings_string(settings, CONFIG_SHARDS_PASSWORD)));
 		return STATUS_OK;
 	}
 	reading.path = file.path = settings_string(settings, file.key);

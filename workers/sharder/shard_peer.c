@@ -83,7 +83,7 @@ static enum shard_problem
 log_in(
     struct client *client, const struct settings *settings, struct error *err)
 {
-	const char *user = settings_string(settings, "shards_user");
+	const char *user = settings_string(settings, CONFIG_SHARDS_USER);
 	enum shard_problem problem = SHARD_LOGIN_REFUSED;
 	struct client_options login = {.user = user};
 	struct buffer password = {0};
@@ -114,7 +114,8 @@ shard_peer_open_own(
 {
 	char path[PATH_BYTES_MAX];
 
-	path_join(path, settings_string(settings, "runtime_dir"), "tcp-0.sock");
+	path_join(
+	    path, settings_string(settings, CONFIG_RUNTIME_DIR), "tcp-0.sock");
 	return client_open(
 	    &(struct client_options){.endpoint = path}, out, err);
 }
@@ -151,7 +152,7 @@ shard_peer_connect(struct shard_peer *peer, const struct settings *settings,
 	if (connection_open_plain(address, deadline_ns, &connection, err) !=
 	    STATUS_OK)
 		return SHARD_UNREACHABLE;
-	if (settings_has(settings, "tls_authority"))
+	if (settings_is(settings, CONFIG_SHARDS_TLS, "yes"))
 		problem =
 		    start_tls(connection, address, settings, deadline_ns, err);
 	if (problem != SHARD_REACHED) {
@@ -160,7 +161,7 @@ shard_peer_connect(struct shard_peer *peer, const struct settings *settings,
 	}
 	peer->client = client_create(
 	    connection, &(struct client_options){.timeout_ms = REPLY_MS});
-	return settings_has(settings, "shards_user")
+	return settings_has(settings, CONFIG_SHARDS_USER)
 	    ? log_in(peer->client, settings, err)
 	    : SHARD_REACHED;
 }

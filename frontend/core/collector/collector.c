@@ -249,7 +249,7 @@ start_round(struct collector *collector)
 	periodic_job_open_reader(&collector->job);
 	if (work->scan == NULL)
 		work->scan = garbage_scan_create(work->keys,
-		    settings_string(front->settings, "runtime_dir"),
+		    settings_string(front->settings, CONFIG_RUNTIME_DIR),
 		    front->reads != NULL);
 	batch_builder_deinit(&work->round.writes);
 	work->round = (struct garbage_round){0};

@@ -524,7 +524,7 @@ evictor_start(struct front *front)
 	evictor->round.history = front->tally.lookups.history;
 	evictor->round.recording.received = access_log_create();
 	deadline_feed_init(&evictor->round.deadlines,
-	    settings_string(front->settings, "runtime_dir"));
+	    settings_string(front->settings, CONFIG_RUNTIME_DIR));
 	evictor->exchange.received = evictor->round.recording.received;
 	evictor->exchange.log = front->access_log;
 	evictor_reconfigure(evictor);

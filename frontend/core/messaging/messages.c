@@ -493,7 +493,8 @@ connect_peer(struct messages *messages, const char *name, enum subscriber whose)
 static void
 ask_worker(struct messages *messages, const char *name)
 {
-	const char *own = settings_string(messages->front->settings, "name");
+	const char *own =
+	    settings_string(messages->front->settings, DERIVED_NAME);
 	struct peer *peer = connect_peer(messages, name, SUBSCRIBER_NODE);
 	struct buffer words = {0};
 	uint8_t id[8];
@@ -538,7 +539,7 @@ on_name(void *context, const char *name, struct error *err)
 
 	if ((!front_worker_of(name, "tcp", ".bus", worker) &&
 		!front_worker_of(name, "http", ".bus", worker)) ||
-	    strcmp(worker, settings_string(front->settings, "name")) == 0)
+	    strcmp(worker, settings_string(front->settings, DERIVED_NAME)) == 0)
 		return STATUS_OK;
 	TAILQ_FOREACH(peer, &messages->peers, link)
 		if (strcmp(peer->name, worker) == 0)
@@ -575,8 +576,9 @@ on_look(void *context)
 	if (messages->is_passed)
 		return;
 	schedule_total(messages);
-	(void)!directory_list(settings_string(front->settings, "runtime_dir"),
-	    on_name, messages, &ignored);
+	(void)!directory_list(
+	    settings_string(front->settings, CONFIG_RUNTIME_DIR), on_name,
+	    messages, &ignored);
 	if (front->reads != NULL && find_replicator(messages) == NULL)
 		connect_relay(
 		    messages, PUBSUB_REPLICATOR, SUBSCRIBER_CLUSTER, "");
@@ -653,8 +655,9 @@ messages_create(struct front *front,
 	messages->front = front;
 	messages->on_message = on_message;
 	messages->context = context;
-	messages->forwards = settings_has(front->settings, "shards") &&
-	    strcmp(settings_string(front->settings, "role"), "tcp") == 0;
+	messages->forwards =
+	    settings_is(front->settings, CONFIG_SHARDS_ENABLED, "yes") &&
+	    settings_is(front->settings, DERIVED_ROLE, "tcp");
 	while (messages->id == 0)
 		random_fill(&messages->id, sizeof(messages->id));
 	messages->subscriptions = subscriptions_create(on_count, messages);
@@ -678,8 +681,8 @@ messages_share_subscriptions(struct messages *messages)
 	messages->maintenance =
 	    loop_timer_create(front->loop, on_maintenance_due, messages);
 	if (subscription_writer_create(
-		settings_string(front->settings, "runtime_dir"),
-		settings_string(front->settings, "name"),
+		settings_string(front->settings, CONFIG_RUNTIME_DIR),
+		settings_string(front->settings, DERIVED_NAME),
 		messages->subscriptions, &messages->shared, &err) != STATUS_OK)
 		log_event(LOG_ERROR, "subscriptions_not_shared",
 		    "reason=\"%s\"", err.text);

@@ -581,7 +581,7 @@ open_setting(struct configured_password *configured, struct error *err)
 {
 	const struct settings *settings = configured->front->settings;
 	struct slice name =
-	    slice_of_string(settings_string(settings, "first_user"));
+	    slice_of_string(settings_string(settings, CONFIG_FIRST_USER));
 	struct error cause;
 	bool has_users;
 
@@ -599,7 +599,7 @@ open_setting(struct configured_password *configured, struct error *err)
 		!has_users))
 		/* Starting the worker again would not help. */
 		return err->code = STATUS_INVALID;
-	if (password_record_open(settings_string(settings, "data_dir"),
+	if (password_record_open(settings_string(settings, CONFIG_DATA_DIR),
 		&configured->record_fd, &cause) == STATUS_OK)
 		configured->has_record = password_record_read(
 		    configured->record_fd, &configured->record);
@@ -613,7 +613,8 @@ enum status
 configured_password_start(
     struct front *front, struct configured_password **out, struct error *err)
 {
-	const char *runtime = settings_string(front->settings, "runtime_dir");
+	const char *runtime =
+	    settings_string(front->settings, CONFIG_RUNTIME_DIR);
 	struct configured_password *configured;
 
 	*out = NULL;

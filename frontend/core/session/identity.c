@@ -59,15 +59,15 @@ identities_hash_limits(const struct settings *settings)
 	if (settings == NULL)
 		return secret_limits_in_process(SECRET_NO_LIMITS);
 	return secret_limits_in_process((struct secret_limits){
-	    .is_small = strcmp(settings_string(settings, "password_cost"),
-			    "small") == 0,
-	    .bytes_max = settings_u64(settings, "password_bytes_max")});
+	    .is_small = settings_is(settings, DERIVED_PASSWORD_COST, "small"),
+	    .bytes_max = settings_u64(settings, DERIVED_PASSWORD_BYTES_MAX)});
 }
 
 bool
 identities_have_configured_password(const struct settings *settings)
 {
-	return settings_has(settings, "first_user") || launcher_has_password();
+	return settings_has(settings, CONFIG_FIRST_USER) ||
+	    launcher_has_password();
 }
 
 struct identities *
@@ -79,11 +79,12 @@ identities_create(struct front *front)
 	identities->reader.view = front->reader;
 	identities->limits = identities_hash_limits(front->settings);
 	identities->passwords = passwords_create(front->loop,
-	    settings_string(front->settings, "runtime_dir"),
-	    (unsigned)settings_u64(front->settings, "password_hashes"),
+	    settings_string(front->settings, CONFIG_RUNTIME_DIR),
+	    (unsigned)settings_u64(front->settings, DERIVED_PASSWORD_HASHES),
 	    &identities->limits);
 	identities->everything = user_create_default();
-	identities->awaits_first = settings_has(front->settings, "first_user");
+	identities->awaits_first =
+	    settings_has(front->settings, CONFIG_FIRST_USER);
 	identities->has_configured_password =
 	    identities_have_configured_password(front->settings);
 	identities->retry_timer =
@@ -105,7 +106,7 @@ identities_reconfigure(struct identities *identities)
 
 	identities->limits = identities_hash_limits(settings);
 	passwords_set_limits(identities->passwords,
-	    (unsigned)settings_u64(settings, "password_hashes"),
+	    (unsigned)settings_u64(settings, DERIVED_PASSWORD_HASHES),
 	    &identities->limits);
 }
 
@@ -260,10 +261,11 @@ holds_logins(const struct front *front, struct slice name)
 
 	/* The exporter also runs on a node without a TCP worker. */
 	return !front->role->has_no_store &&
-	    settings_has(settings, "first_user") &&
+	    settings_has(settings, CONFIG_FIRST_USER) &&
 	    slice_equal(name,
-		slice_of_string(settings_string(settings, "first_user"))) &&
-	    password_state_read(settings_string(settings, "runtime_dir"))
+		slice_of_string(
+		    settings_string(settings, CONFIG_FIRST_USER))) &&
+	    password_state_read(settings_string(settings, CONFIG_RUNTIME_DIR))
 		.holds_logins;
 }
 

@@ -30,7 +30,7 @@ find_room(const struct front *front)
 	if (database->eviction != EVICT_NOTHING)
 		return room;
 	if (directory_space(file_system_real(),
-		settings_string(front->settings, "data_dir"), &space,
+		settings_string(front->settings, CONFIG_DATA_DIR), &space,
 		&ignored) == STATUS_OK)
 		room.disk_bytes = u64_excess(space.free_bytes,
 		    usage->disk_floor_bytes +

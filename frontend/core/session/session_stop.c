@@ -24,7 +24,7 @@
 void
 session_stop_begin(struct front *front, bool is_announced)
 {
-	uint64_t stop_ms = settings_u64(front->settings, "stop_ms");
+	uint64_t stop_ms = settings_u64(front->settings, DERIVED_STOP_MS);
 	uint64_t total_ms = stop_ms - u64_min(EXIT_MS, stop_ms / 4);
 
 	if (front->stop.has_begun)

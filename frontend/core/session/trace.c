@@ -279,7 +279,8 @@ show(struct trace *trace, const struct shares *shares, uint64_t begun_ns,
 	    [METRIC_PROTOCOL_RESP] = "redis",
 	    [METRIC_PROTOCOL_BINARY] = "binary",
 	};
-	const char *worker = settings_string(trace->front->settings, "name");
+	const char *worker =
+	    settings_string(trace->front->settings, DERIVED_NAME);
 	uint64_t elapsed_us = event->elapsed_ns / 1000;
 
 	for (unsigned i = 0; i < trace->places; i++) {
@@ -732,7 +733,7 @@ print_worker(const struct front *front, struct buffer *line)
 	buffer_printf(line,
 	    " %s %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64
 	    " %" PRIu64 "\r\n",
-	    settings_string(front->settings, "name"), cpu_time_used_us(),
+	    settings_string(front->settings, DERIVED_NAME), cpu_time_used_us(),
 	    cpu_time_delayed_us(), front->tally.total, load.clients,
 	    load.writes, (loop_now_ns(front->loop) - load.oldest_ns) / 1000);
 }

@@ -242,8 +242,8 @@ open_feed(struct watch *watch)
 	uint64_t suppressed;
 	struct error err;
 
-	path_join(
-	    folder, settings_string(front->settings, "runtime_dir"), "shard-0");
+	path_join(folder, settings_string(front->settings, CONFIG_RUNTIME_DIR),
+	    "shard-0");
 	if (feed_open(folder, &watch->feed, &err) == STATUS_OK) {
 		watch->looked_ms = now_ms;
 		watch->waiter = feed_waiter_create(

@@ -40,15 +40,15 @@ front_limit_other_hosts(struct front *front)
 {
 	const struct settings *settings = front->settings;
 
-	if (!settings_has(settings, "other_hosts"))
+	if (!settings_has(settings, CONFIG_OTHER_HOSTS))
 		return;
 	front->is_open_to_all = false;
 	/* The value is the name of the role whose main port stays open. */
-	if (strcmp(settings_string(settings, "other_hosts"),
+	if (strcmp(settings_string(settings, CONFIG_OTHER_HOSTS),
 		front->role->name) == 0 &&
-	    settings_has(settings, "listen_fd"))
-		front->public_port =
-		    host_local_port((int)settings_u64(settings, "listen_fd"));
+	    settings_has(settings, DERIVED_LISTEN_FD))
+		front->public_port = host_local_port(
+		    (int)settings_u64(settings, DERIVED_LISTEN_FD));
 }
 
 bool
@@ -108,7 +108,8 @@ find_address(const struct front *front, const char *worker, const char *ending,
 	char path[PATH_BYTES_MAX];
 
 	snprintf(path, sizeof(path), "%s/%s%s",
-	    settings_string(front->settings, "runtime_dir"), worker, ending);
+	    settings_string(front->settings, CONFIG_RUNTIME_DIR), worker,
+	    ending);
 	return ipc_socket_address(path, out, err);
 }
 
@@ -116,7 +117,7 @@ enum status
 front_listen(
     const struct front *front, const char *ending, int *fd, struct error *err)
 {
-	const char *name = settings_string(front->settings, "name");
+	const char *name = settings_string(front->settings, DERIVED_NAME);
 	struct sockaddr_un address;
 
 	if (find_address(front, name, ending, &address, err) != STATUS_OK)

@@ -24,11 +24,12 @@ void
 front_shard_open(struct front *front)
 {
 	front->shard = mem_new(sizeof(*front->shard));
-	front->shard->is_enabled = settings_has(front->settings, "shards");
+	front->shard->is_enabled =
+	    settings_is(front->settings, CONFIG_SHARDS_ENABLED, "yes");
 	front->shard->is_starting = front->shard->is_enabled;
-	if (settings_has(front->settings, "instance_id"))
+	if (settings_has(front->settings, DERIVED_INSTANCE_ID))
 		front->shard->instance_id =
-		    settings_u64(front->settings, "instance_id");
+		    settings_u64(front->settings, DERIVED_INSTANCE_ID);
 	front->shard->nodes = own_nodes_create(front->settings);
 	/* Until the store has been read, it may have a slot table. */
 	front->is_sharded = true;
@@ -63,7 +64,7 @@ front_shard_is_starting(struct front *front)
 		return shard->is_starting;
 	shard->gate_read_ms = now_ms;
 	shard->is_starting = start_gate_is_closed(
-	    settings_string(front->settings, "runtime_dir"));
+	    settings_string(front->settings, CONFIG_RUNTIME_DIR));
 	if (shard->is_starting)
 		return true;
 	/* The sharder may have fenced the shard before it opened the gate. */

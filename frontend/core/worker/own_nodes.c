@@ -20,12 +20,14 @@
 #define REPORT_BYTES_MAX (1u << 18)
 #define HOST_BYTES 256
 
-/* In the settings, and for each member in the report. */
-static const char *const address_keys[SHARD_PORT_COUNT] = {
-    [SHARD_PORT_TCP] = "tcp_addr",
-    [SHARD_PORT_CLUSTER] = "cluster_addr",
-    [SHARD_PORT_HTTP] = "http_addr",
-    [SHARD_PORT_STATUS] = "status_addr",
+static const struct {
+	enum config_key own;
+	const char *field; /* of each member in the report */
+} addresses[SHARD_PORT_COUNT] = {
+    [SHARD_PORT_TCP] = {DERIVED_TCP_ADDR, "tcp_addr"},
+    [SHARD_PORT_CLUSTER] = {DERIVED_CLUSTER_ADDR, "cluster_addr"},
+    [SHARD_PORT_HTTP] = {DERIVED_HTTP_ADDR, "http_addr"},
+    [SHARD_PORT_STATUS] = {DERIVED_STATUS_ADDR, "status_addr"},
 };
 
 struct own_nodes {
@@ -85,7 +87,7 @@ decode_member(
 	node->is_enabled = field_is_true(member, "shards_enabled");
 	for (size_t port = 0; port < SHARD_PORT_COUNT; port++)
 		copy_text(node->addresses[port], SHARD_ADDRESS_BYTES,
-		    field_text(member, address_keys[port]));
+		    field_text(member, addresses[port].field));
 }
 
 static void
@@ -120,7 +122,7 @@ refresh_members(struct own_nodes *nodes)
 	struct error ignored;
 	struct stat file;
 
-	path_join(path, settings_string(nodes->settings, "runtime_dir"),
+	path_join(path, settings_string(nodes->settings, CONFIG_RUNTIME_DIR),
 	    CLUSTER_REPORT_NAME);
 	if (stat(path, &file) != 0 ||
 	    (file.st_ino == nodes->seen.st_ino &&
@@ -142,14 +144,6 @@ own_nodes_have_sharder(struct own_nodes *nodes)
 	return shard_instance_has_sharder(&nodes->members);
 }
 
-/* Returns "" for a setting that is absent, such as a port that is off. */
-static const char *
-get_setting(const struct settings *settings, const char *key)
-{
-	return settings_has(settings, key) ? settings_string(settings, key)
-					   : "";
-}
-
 static void
 find_own_host(const struct settings *settings, int fd, char host[HOST_BYTES])
 {
@@ -164,7 +158,8 @@ find_own_host(const struct settings *settings, int fd, char host[HOST_BYTES])
 		if (host_split(address, host, HOST_BYTES, &port))
 			return;
 	}
-	copy_text(host, HOST_BYTES, get_setting(settings, "default_host"));
+	copy_text(host, HOST_BYTES,
+	    settings_string_or(settings, DERIVED_DEFAULT_HOST, ""));
 }
 
 static void
@@ -173,9 +168,10 @@ describe_self(const struct settings *settings, int fd, struct shard_node *node)
 	char own_host[HOST_BYTES] = "";
 
 	node->is_up = node->knows_shards = true;
-	node->is_enabled = settings_has(settings, "shards");
+	node->is_enabled = settings_is(settings, CONFIG_SHARDS_ENABLED, "yes");
 	for (size_t i = 0; i < SHARD_PORT_COUNT; i++) {
-		const char *address = get_setting(settings, address_keys[i]);
+		const char *address =
+		    settings_string_or(settings, addresses[i].own, "");
 		char host[HOST_BYTES];
 		const char *port;
 
@@ -209,9 +205,9 @@ own_nodes_describe(struct own_nodes *nodes, bool is_cluster, int client_fd,
 		struct shard_node *node = shard_info_add_node(info);
 
 		snprintf(node->id, sizeof(node->id), "%.32s00000000",
-		    settings_string(settings, "store_id"));
+		    settings_string(settings, DERIVED_STORE_ID));
 		copy_text(node->name, sizeof(node->name),
-		    settings_string(settings, "node_id"));
+		    settings_string(settings, CONFIG_NODE_ID));
 		node->is_leader = !is_cluster;
 	}
 	describe_self(settings, client_fd, &info->nodes[self]);

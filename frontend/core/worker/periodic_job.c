@@ -54,8 +54,8 @@ periodic_job_open_reader(struct periodic_job *job)
 	const struct front *front = job->front;
 	const struct view_reader_options options = {
 	    .runtime_directory =
-		settings_string(front->settings, "runtime_dir"),
-	    .data_directory = settings_string(front->settings, "data_dir"),
+		settings_string(front->settings, CONFIG_RUNTIME_DIR),
+	    .data_directory = settings_string(front->settings, CONFIG_DATA_DIR),
 	    .clock = &clock_system,
 	    .goes_by_store_clock = front->reads != NULL,
 	    .cache_bytes = READER_CACHE_BYTES};

@@ -130,7 +130,7 @@ static void
 choose_next_worker(struct bridge *bridge)
 {
 	bridge->worker = (bridge->worker + 1) %
-	    (unsigned)settings_u64(bridge->front->settings, "tcp_workers");
+	    (unsigned)settings_u64(bridge->front->settings, CONFIG_TCP_WORKERS);
 }
 
 /*
@@ -625,7 +625,7 @@ struct bridge *
 bridge_create(struct front *front)
 {
 	struct bridge *bridge = mem_new(sizeof(*bridge));
-	const char *name = settings_string(front->settings, "name");
+	const char *name = settings_string(front->settings, DERIVED_NAME);
 
 	bridge->front = front;
 	bridge->fd_end = (int)net_connections_max(UINT_MAX);

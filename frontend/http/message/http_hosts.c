@@ -59,8 +59,8 @@ http_hosts_create(const char *names, const char *own)
 }
 
 static void
-add_setting(
-    struct http_hosts *hosts, const struct settings *settings, const char *key)
+add_setting(struct http_hosts *hosts, const struct settings *settings,
+    enum config_key key)
 {
 	if (settings_has(settings, key))
 		add(hosts,
@@ -73,17 +73,17 @@ http_hosts_open(const struct settings *settings)
 	char own[HTTP_HOST_BYTES_MAX + 1] = "";
 	struct http_hosts *hosts;
 
-	if (!settings_has(settings, "allowed_hosts"))
+	if (!settings_has(settings, CONFIG_HTTP_ALLOWED_HOSTS))
 		return NULL;
 	/* A name that is cut off would be another one. */
 	if (gethostname(own, sizeof(own)) != 0)
 		own[0] = '\0';
-	hosts =
-	    http_hosts_create(settings_string(settings, "allowed_hosts"), own);
+	hosts = http_hosts_create(
+	    settings_string(settings, CONFIG_HTTP_ALLOWED_HOSTS), own);
 	/* Other shards redirect their clients to one of these. */
-	if (settings_has(settings, "shards")) {
-		add_setting(hosts, settings, "http_addr");
-		add_setting(hosts, settings, "default_host");
+	if (settings_is(settings, CONFIG_SHARDS_ENABLED, "yes")) {
+		add_setting(hosts, settings, DERIVED_HTTP_ADDR);
+		add_setting(hosts, settings, DERIVED_DEFAULT_HOST);
 	}
 	return hosts;
 }

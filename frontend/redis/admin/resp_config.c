@@ -50,10 +50,7 @@ struct parameter {
 	}
 
 PRINT(databases, "%u", front->limits.databases)
-PRINT(save, "%s",
-    settings_has(front->settings, "rdb_rules")
-	? settings_string(front->settings, "rdb_rules")
-	: "")
+PRINT(save, "%s", settings_string_or(front->settings, CONFIG_RDB_RULES, ""))
 PRINT(maxclients, "%u", front->limits.connections_max)
 PRINT(port, "%u", server->tcp->server.tcp_port)
 PRINT(value_max, "%zu", front->limits.value_bytes_max)
@@ -67,9 +64,7 @@ static void
 print_appendfsync(const struct resp_server *server, char *out)
 {
 	const struct settings *settings = server->tcp->front->settings;
-	const char *sync = settings_has(settings, "journal_sync")
-	    ? settings_string(settings, "journal_sync")
-	    : "always";
+	const char *sync = settings_string(settings, CONFIG_JOURNAL_SYNC);
 
 	snprintf(out, PARAMETER_BYTES_MAX, "%s",
 	    strcmp(sync, "interval") == 0    ? "everysec"
@@ -82,10 +77,11 @@ static void
 print_dir(const struct resp_server *server, char *out)
 {
 	const struct settings *settings = server->tcp->front->settings;
-	bool has_file = settings_has(settings, "rdb_file");
+	bool has_file = settings_has(settings, CONFIG_RDB_FILE);
 
 	snprintf(out, PARAMETER_BYTES_MAX, "%s",
-	    settings_string(settings, has_file ? "rdb_file" : "data_dir"));
+	    settings_string(
+		settings, has_file ? CONFIG_RDB_FILE : CONFIG_DATA_DIR));
 	if (has_file) {
 		char *slash = strrchr(out, '/');
 
@@ -100,33 +96,32 @@ print_dbfilename(const struct resp_server *server, char *out)
 	const struct settings *settings = server->tcp->front->settings;
 
 	snprintf(out, PARAMETER_BYTES_MAX, "%s",
-	    settings_has(settings, "rdb_file")
-		? strrchr(settings_string(settings, "rdb_file"), '/') + 1
+	    settings_has(settings, CONFIG_RDB_FILE)
+		? strrchr(settings_string(settings, CONFIG_RDB_FILE), '/') + 1
 		: "");
 }
 
 /* A setting that is there only with a UNIX socket. */
 static void
-print_of_socket(const struct resp_server *server, const char *key,
+print_of_socket(const struct resp_server *server, enum config_key key,
     const char *without, char *out)
 {
 	const struct settings *settings = server->tcp->front->settings;
 
 	snprintf(out, PARAMETER_BYTES_MAX, "%s",
-	    settings_has(settings, key) ? settings_string(settings, key)
-					: without);
+	    settings_string_or(settings, key, without));
 }
 
 static void
 print_socket(const struct resp_server *server, char *out)
 {
-	print_of_socket(server, "socket", "", out);
+	print_of_socket(server, CONFIG_TCP_SOCKET, "", out);
 }
 
 static void
 print_socket_mode(const struct resp_server *server, char *out)
 {
-	print_of_socket(server, "socket_mode", "0", out);
+	print_of_socket(server, CONFIG_TCP_SOCKET_MODE, "0", out);
 }
 
 /* As the store has it, for all nodes. */
@@ -144,7 +139,7 @@ static void
 print_loglevel(const struct resp_server *server, char *out)
 {
 	const char *level =
-	    settings_string(server->tcp->front->settings, "log_level");
+	    settings_string(server->tcp->front->settings, CONFIG_LOG_LEVEL);
 
 	snprintf(out, PARAMETER_BYTES_MAX, "%s",
 	    strcmp(level, "debug") == 0      ? "debug"

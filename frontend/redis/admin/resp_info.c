@@ -85,7 +85,7 @@ write_server(struct telling *telling)
 	    system.release, system.machine, (int)getpid(), server->run_id,
 	    server->tcp_port, clock_wall_ms(&clock_system), up_s, up_s / 86400,
 	    telling->figures->worker_count);
-	if (settings_has(front->settings, "valkey_version"))
+	if (settings_is(front->settings, CONFIG_TCP_VALKEY_VERSION, "yes"))
 		buffer_printf(&telling->text, "valkey_version:%s\r\n",
 		    RESP_VALKEY_VERSION);
 }

@@ -88,7 +88,7 @@ needs_save(const struct resp_call *call, const struct shutdown_options *options)
 {
 	return options->save ||
 	    (!options->no_save &&
-		settings_has(call->server->settings, "rdb_rules"));
+		settings_has(call->server->settings, CONFIG_RDB_RULES));
 }
 
 enum answer

@@ -25,8 +25,8 @@
 static const char *
 find_file(const struct settings *settings)
 {
-	return settings != NULL && settings_has(settings, "rdb_file")
-	    ? settings_string(settings, "rdb_file")
+	return settings != NULL
+	    ? settings_string_or(settings, CONFIG_RDB_FILE, NULL)
 	    : NULL;
 }
 
@@ -35,8 +35,8 @@ read_state(const struct settings *settings)
 {
 	return find_file(settings) == NULL
 	    ? (struct save_state){0}
-	    : save_state_read(settings_string(settings, "runtime_dir"),
-		  settings_string(settings, "data_dir"));
+	    : save_state_read(settings_string(settings, CONFIG_RUNTIME_DIR),
+		  settings_string(settings, CONFIG_DATA_DIR));
 }
 
 /* The time changes when a save ends, although the file is renamed before. */
@@ -47,8 +47,8 @@ find_time_s(const struct settings *settings, const struct save_state *state)
 		return 0;
 	return save_is_running(state)
 	    ? state->previous_s
-	    : save_time_s(
-		  find_file(settings), settings_string(settings, "data_dir"));
+	    : save_time_s(find_file(settings),
+		  settings_string(settings, CONFIG_DATA_DIR));
 }
 
 static bool

@@ -124,10 +124,7 @@ is_clustered(struct resp_call *call)
 {
 	const struct settings *settings = call->server->settings;
 
-	/* Cluster frontends have the first key, script workers the other. */
-	return settings != NULL &&
-	    (settings_has(settings, "read_consistency") ||
-		settings_has(settings, "replicated"));
+	return settings != NULL && settings_has(settings, DERIVED_REPLICATED);
 }
 
 /*
@@ -145,7 +142,7 @@ count_replicas(struct resp_call *call, int64_t *count)
 	if (!is_clustered(call))
 		return true;
 	quorum_size = metrics_file_value(
-	    settings_string(call->server->settings, "runtime_dir"),
+	    settings_string(call->server->settings, CONFIG_RUNTIME_DIR),
 	    "replicator-0", METRIC_QUORUM_SIZE);
 	*count = (int64_t)quorum_size - 1;
 	return quorum_size > 0 ||
@@ -172,8 +169,8 @@ syncs_before_replying(struct resp_call *call)
 	const struct settings *settings = call->server->settings;
 
 	return settings == NULL || is_clustered(call) ||
-	    !settings_has(settings, "journal_sync") ||
-	    strcmp(settings_string(settings, "journal_sync"), "always") == 0;
+
+	    settings_is(settings, CONFIG_JOURNAL_SYNC, "always");
 }
 
 enum answer

@@ -155,7 +155,7 @@ static void
 complete_facts(struct resp_call *call, const struct user *user, json_t *facts)
 {
 	const char *runtime_directory =
-	    settings_string(call->server->settings, "runtime_dir");
+	    settings_string(call->server->settings, CONFIG_RUNTIME_DIR);
 	bool reads_all = resp_access_reads_all(call->identity);
 
 	add_server(facts, runtime_directory);

@@ -149,7 +149,7 @@ start_request(struct session *session, bool is_for_launcher, uint8_t kind)
 	request->is_for_launcher = is_for_launcher;
 	request->kind = kind;
 	path_join(request->path,
-	    settings_string(session->front->settings, "runtime_dir"),
+	    settings_string(session->front->settings, CONFIG_RUNTIME_DIR),
 	    is_for_launcher ? LAUNCHER_SOCKET_NAME : SAVE_SOCKET_NAME);
 	request->timer =
 	    loop_timer_create(session->front->loop, connect_to_peer, request);

@@ -124,7 +124,7 @@ ask_sink(struct status_request *request, struct question *question,
 {
 	struct front *front = request->session->front;
 	const struct ipc_client_options options = {
-	    .path = settings_string(front->settings, "sink"),
+	    .path = settings_string(front->settings, DERIVED_SINK),
 	    .on_ready = on_ready,
 	    .on_reply = on_reply,
 	    .on_lost = on_lost,

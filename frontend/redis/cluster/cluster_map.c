@@ -24,19 +24,22 @@
 #define REPORT_BYTES_MAX (1u << 18)
 
 struct cluster_map *
-cluster_map_create(const struct front *front, const char *address_key)
+cluster_map_create(const struct front *front, enum config_key own_address,
+    const char *address_key)
 {
 	struct cluster_map *map = mem_new(sizeof(*map));
 
 	map->front = front;
+	map->own_address = own_address;
 	map->address_key = address_key;
 	map->count = 1;
 	map->has_leader = front->reads == NULL;
 	map->quorum_size = 1;
 	cluster_map_reconfigure(map);
 	snprintf(map->nodes[0].id, sizeof(map->nodes[0].id), "%s00000000",
-	    settings_string(front->settings, "store_id"));
-	path_join(map->path, settings_string(front->settings, "runtime_dir"),
+	    settings_string(front->settings, DERIVED_STORE_ID));
+	path_join(map->path,
+	    settings_string(front->settings, CONFIG_RUNTIME_DIR),
 	    CLUSTER_REPORT_NAME);
 	return map;
 }
@@ -47,8 +50,8 @@ cluster_map_reconfigure(struct cluster_map *map)
 	const struct settings *settings = map->front->settings;
 	const char *port;
 
-	if (settings_has(settings, map->address_key) &&
-	    host_split(settings_string(settings, map->address_key),
+	if (settings_has(settings, map->own_address) &&
+	    host_split(settings_string(settings, map->own_address),
 		map->own_host, sizeof(map->own_host), &port))
 		map->nodes[0].port = (unsigned)strtoul(port, NULL, 10);
 }

@@ -20,6 +20,7 @@
 #include "common/base/slice.h"
 #include "common/ipc/cluster_request.h"
 #include "common/os/path.h"
+#include "common/worker/config_key.h"
 
 #define CLUSTER_MAP_NODES_MAX 16
 #define CLUSTER_MAP_ID_BYTES 41
@@ -54,6 +55,7 @@ struct cluster_map {
 	uint64_t sequence; /* the last one applied on this node */
 	/* For cluster_map.c. */
 	const struct front *front;
+	enum config_key own_address;
 	const char *address_key;
 	char own_host[CLUSTER_MAP_HOST_BYTES]; /* as configured */
 	char path[PATH_BYTES_MAX]; /* of common/ipc/cluster_report.h */
@@ -62,11 +64,11 @@ struct cluster_map {
 };
 
 /*
- * `address_key` names the port: this node's address in the worker's settings,
- * and each member's in the report. The key is borrowed.
+ * Both name one port: `own_address` in the worker's settings, and `address_key`
+ * for each member in the report. That string is borrowed.
  */
-struct cluster_map *
-cluster_map_create(const struct front *front, const char *address_key);
+struct cluster_map *cluster_map_create(const struct front *front,
+    enum config_key own_address, const char *address_key);
 
 /* Reads this node's address from the worker's current settings. */
 void cluster_map_reconfigure(struct cluster_map *map);

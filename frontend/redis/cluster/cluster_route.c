@@ -20,8 +20,7 @@ resp_reads_locally(const struct resp *resp)
 
 	if (resp->client.consistency != CONSISTENCY_DEFAULT)
 		return resp->client.consistency == CONSISTENCY_LOCAL;
-	return settings_has(settings, "read_consistency") &&
-	    strcmp(settings_string(settings, "read_consistency"), "local") == 0;
+	return settings_is(settings, CONFIG_READ_CONSISTENCY, "local");
 }
 
 static bool

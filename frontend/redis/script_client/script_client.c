@@ -192,9 +192,9 @@ static void
 runners_open(struct script_client *client, const struct settings *settings)
 {
 	client->runner_count =
-	    (unsigned)settings_u64(settings, "script_workers");
+	    (unsigned)settings_u64(settings, DERIVED_SCRIPT_PROCESSES);
 	worker_loads_init(
-	    &client->loads, settings_string(settings, "runtime_dir"));
+	    &client->loads, settings_string(settings, CONFIG_RUNTIME_DIR));
 	client->runners =
 	    mem_new_array(client->runner_count + 1, sizeof(struct runner));
 	for (unsigned i = 0; i < client->runner_count; i++) {
@@ -204,7 +204,7 @@ runners_open(struct script_client *client, const struct settings *settings)
 		TAILQ_INIT(&runner->calls);
 		snprintf(runner->path, sizeof(runner->path),
 		    "%s/script-%u.sock",
-		    settings_string(settings, "runtime_dir"), i);
+		    settings_string(settings, CONFIG_RUNTIME_DIR), i);
 		runner_connect(runner);
 	}
 }

@@ -237,7 +237,8 @@ open_connection(
 	    .on_lost = on_lost,
 	    .context = connection};
 
-	path_join(path, settings_string(link->front->settings, "runtime_dir"),
+	path_join(path,
+	    settings_string(link->front->settings, CONFIG_RUNTIME_DIR),
 	    SEARCH_SOCKET_NAME);
 	*connection = (struct connection){
 	    .link = link, .used_ms = loop_now_ms(link->front->loop)};
@@ -290,9 +291,7 @@ may_add_connection(const struct indexer_link *link)
 	if (count < SEARCH_CONNECTIONS_ASSURED)
 		return true;
 	limit = net_connections_max(UINT_MAX);
-	workers = settings_has(front->settings, "workers")
-	    ? settings_u64(front->settings, "workers")
-	    : 1;
+	workers = settings_u64_or(front->settings, DERIVED_WORKERS, 1);
 	return count < SEARCH_CONNECTIONS_MAX &&
 	    count < u64_min(limit / 4, SEARCH_PORT_CONNECTIONS) / workers &&
 	    net_stream_count(front->net) + count + OTHER_DESCRIPTORS < limit;

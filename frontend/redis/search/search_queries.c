@@ -47,7 +47,8 @@ const char *
 search_missing_note(const struct resp *resp)
 {
 	/* mem0's store for Valkey creates its index only after these words. */
-	return settings_has(resp->tcp->front->settings, "valkey_version")
+	return settings_is(
+		   resp->tcp->front->settings, CONFIG_TCP_VALKEY_VERSION, "yes")
 	    ? " (not found)"
 	    : "";
 }

@@ -28,10 +28,9 @@ on_timer(void *context)
 static enum sentinel_gate
 read_gate(const struct settings *settings)
 {
-	if (!settings_has(settings, "sentinel_closes_at"))
+	if (settings_is(settings, CONFIG_TCP_SENTINEL_CLOSES_AT, "hello"))
 		return GATE_HELLO;
-	return strcmp(
-		   settings_string(settings, "sentinel_closes_at"), "ping") == 0
+	return settings_is(settings, CONFIG_TCP_SENTINEL_CLOSES_AT, "ping")
 	    ? GATE_PING
 	    : GATE_QUERY;
 }
@@ -42,12 +41,14 @@ sentinel_create(struct tcp_shared *tcp)
 	struct front *front = tcp->front;
 	struct sentinel *sentinel;
 
-	if (!settings_has(front->settings, "sentinel_fd"))
+	if (!settings_has(front->settings, DERIVED_SENTINEL_FD))
 		return NULL;
 	sentinel = mem_new(sizeof(*sentinel));
 	sentinel->tcp = tcp;
-	sentinel->masters = cluster_map_create(front, "master_addr");
-	sentinel->sentinels = cluster_map_create(front, "sentinel_addr");
+	sentinel->masters =
+	    cluster_map_create(front, DERIVED_MASTER_ADDR, "master_addr");
+	sentinel->sentinels =
+	    cluster_map_create(front, DERIVED_SENTINEL_ADDR, "sentinel_addr");
 	sentinel_reconfigure(sentinel);
 	sentinel->failover.front = front;
 	sentinel->timer = loop_timer_create(front->loop, on_timer, sentinel);
@@ -66,14 +67,15 @@ sentinel_reconfigure(struct sentinel *sentinel)
 		return;
 	front = sentinel->tcp->front;
 	sentinel->master_name =
-	    settings_string(front->settings, "sentinel_master");
+	    settings_string(front->settings, CONFIG_TCP_SENTINEL_MASTER);
 	sentinel->allows_anonymous =
-	    settings_has(front->settings, "sentinel_anonymous");
+	    settings_is(front->settings, CONFIG_TCP_SENTINEL_ANONYMOUS, "yes");
 	sentinel->gate = read_gate(front->settings);
 	cluster_map_reconfigure(sentinel->masters);
 	cluster_map_reconfigure(sentinel->sentinels);
 	/* A node that serves its data alone has no leader, but is a master. */
-	lists_replicas = settings_has(front->settings, "sentinel_replicas") &&
+	lists_replicas =
+	    settings_is(front->settings, CONFIG_TCP_SENTINEL_REPLICAS, "yes") &&
 	    front->reads != NULL;
 	sentinel->tcp->resp->replicas =
 	    lists_replicas ? sentinel->masters : NULL;

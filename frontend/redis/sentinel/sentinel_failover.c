@@ -63,7 +63,7 @@ sentinel_failover_start(struct sentinel_failover *failover,
 {
 	struct front *front = failover->front;
 	const struct ipc_client_options options = {
-	    .path = settings_string(front->settings, "sink"),
+	    .path = settings_string(front->settings, DERIVED_SINK),
 	    .on_ready = on_ready,
 	    .on_reply = on_reply,
 	    .on_lost = on_lost,

@@ -18,7 +18,7 @@ client_memory_set_limit(
 {
 	struct rlimit limit;
 
-	memory->bytes_max = settings_u64(settings, "client_memory_bytes");
+	memory->bytes_max = settings_u64(settings, CONFIG_CLIENT_MEMORY);
 	if (getrlimit(RLIMIT_DATA, &limit) == 0 &&
 	    limit.rlim_cur / 4 < memory->bytes_max)
 		memory->bytes_max = limit.rlim_cur / 4;

@@ -293,7 +293,7 @@ cursor_writer_create(struct tcp_shared *tcp)
 	    .save = save_cursor};
 	writer->tcp = tcp;
 	writer->cache = cursor_cache_open(
-	    settings_string(tcp->front->settings, "runtime_dir"));
+	    settings_string(tcp->front->settings, CONFIG_RUNTIME_DIR));
 	writer->unwatched.on_result = ignore_result;
 	LIST_INIT(&writer->pending);
 	return writer;

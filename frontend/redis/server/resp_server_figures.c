@@ -138,17 +138,17 @@ resp_figures_open(struct front *front)
 {
 	struct resp_usage_stats *figures = mem_new(sizeof(*figures));
 	const struct settings *settings = front->settings;
-	size_t count = (size_t)settings_u64(settings, "segments");
+	size_t count = (size_t)settings_u64(settings, DERIVED_SEGMENTS);
 
 	figures->front = front;
 	figures->segments =
 	    mem_new_array(count + 1, sizeof(*figures->segments));
 	for (size_t i = 0; i < count; i++) {
-		char key[32];
 		struct error err;
 
-		snprintf(key, sizeof(key), "segment_%zu_fd", i);
-		if (metrics_segment_open((int)settings_u64(settings, key),
+		if (metrics_segment_open(
+			(int)(settings_u64(settings, DERIVED_FIRST_SEGMENT) +
+			    i),
 			false, &figures->segments[figures->segment_count],
 			&err) == STATUS_OK)
 			figures->segment_count++;
@@ -253,7 +253,7 @@ void
 resp_figures_refresh(struct resp_usage_stats *figures)
 {
 	const char *runtime_directory =
-	    settings_string(figures->front->settings, "runtime_dir");
+	    settings_string(figures->front->settings, CONFIG_RUNTIME_DIR);
 	struct metrics_row *row;
 
 	tell_all(figures->front);

@@ -16,7 +16,7 @@ replica_launch_storaged(struct replica_processes *node)
 
 	worker_settings_storaged(
 	    &settings, &node->folders, node->storaged_path, true);
-	settings_add(&settings, "disk_soft_bytes", "%llu",
+	settings_add(&settings, CONFIG_DISK_SOFT_LIMIT, "%llu",
 	    1 + (unsigned long long)node->disk_wanted_bytes);
 	worker_process_start(&node->storaged, "storaged", &settings);
 	buffer_deinit(&settings);
@@ -35,34 +35,33 @@ replica_launch_replicator(
 {
 	struct buffer text = {0};
 
-	settings_add(&text, "sink", "%s", node->sink);
-	settings_add(&text, "storaged", "%s", node->storaged_path);
-	settings_add(&text, "data_dir", "%s", node->folders.data);
-	settings_add(&text, "runtime_dir", "%s", node->folders.runtime);
-	settings_add(&text, "node_id", "%s", node->name);
-	settings_add(&text, "replication_addr", "%s", node->address);
-	settings_add(&text, "peers", "%s", node->peers);
-	settings_add(&text, "quorum_size", "%u", settings->quorum_size);
-	settings_add(&text, "election_timeout_ms", "1000");
-	settings_add(&text, "leader_heartbeat_ms", "50");
-	settings_add(&text, "journal_segment_bytes", "%u",
+	settings_add(&text, DERIVED_SINK, "%s", node->sink);
+	settings_add(&text, DERIVED_STORAGED_SOCKET, "%s", node->storaged_path);
+	settings_add(&text, CONFIG_DATA_DIR, "%s", node->folders.data);
+	settings_add(&text, CONFIG_RUNTIME_DIR, "%s", node->folders.runtime);
+	settings_add(&text, CONFIG_NODE_ID, "%s", node->name);
+	settings_add(&text, CONFIG_REPLICATION_ADDR, "%s", node->address);
+	settings_add(&text, CONFIG_PEERS, "%s", node->peers);
+	settings_add(&text, CONFIG_QUORUM_SIZE, "%u", settings->quorum_size);
+	settings_add(&text, CONFIG_ELECTION_TIMEOUT, "1000");
+	settings_add(&text, CONFIG_HEARTBEAT, "50");
+	settings_add(&text, CONFIG_JOURNAL_SEGMENT_SIZE, "%u",
 	    settings->log_bytes == 0 ? 1048576 : 16384);
 	if (settings->log_bytes != 0) {
-		settings_add(&text, "log_bytes_min", "%u", settings->log_bytes);
-		settings_add(&text, "log_bytes_max", "%u", settings->log_bytes);
+		settings_add(
+		    &text, DERIVED_LOG_BYTES_MIN, "%u", settings->log_bytes);
+		settings_add(
+		    &text, DERIVED_LOG_BYTES_MAX, "%u", settings->log_bytes);
 	}
 	if (settings->shipping_bytes_per_s != 0)
-		settings_add(&text, "shipping_bytes_per_s", "%u",
+		settings_add(&text, DERIVED_SHIPPING_BYTES_PER_S, "%u",
 		    settings->shipping_bytes_per_s);
 	settings_add(
-	    &text, "write_timeout_ms", "%u", settings->write_timeout_ms);
-	settings_add(&text, "audit_bytes_per_s", "%u", 8 << 20);
-	settings_add(&text, "audit_interval_ms", "%u", 200);
-	settings_add(&text, "tls_certificate", "%s", "");
-	settings_add(&text, "tls_key", "%s", "");
-	settings_add(&text, "tls_authority", "%s", "");
-	settings_add(&text, "tls_required", "yes");
-	settings_add(&text, "segments", "0");
+	    &text, CONFIG_WRITE_TIMEOUT, "%u", settings->write_timeout_ms);
+	settings_add(&text, CONFIG_AUDIT_RATE, "%u", 8 << 20);
+	settings_add(&text, CONFIG_AUDIT_INTERVAL, "%u", 200);
+	settings_add(&text, CONFIG_TLS_REQUIRED, "yes");
+	settings_add(&text, DERIVED_SEGMENTS, "0");
 	worker_process_start(&node->replicator, "replicator", &text);
 	buffer_deinit(&text);
 }
@@ -81,34 +80,37 @@ replica_start_frontend(
 {
 	struct buffer text = {0};
 
-	settings_add(&text, "role", "tcp");
-	settings_add(&text, "sink", "%s", node->sink);
-	settings_add(&text, "data_dir", "%s", node->folders.data);
-	settings_add(&text, "runtime_dir", "%s", node->folders.runtime);
-	settings_add(&text, "node_id", "%s", node->name);
-	settings_add(&text, "store_id", "07000000000000000000000000000000");
-	settings_add(&text, "listen_fd", "%d", WORKER_LISTENER_FD);
-	settings_add(&text, "access", "local");
-	settings_add(&text, "connections_max", "100");
-	settings_add(&text, "idle_timeout_ms", "0");
-	settings_add(&text, "request_timeout_ms", "30000");
-	settings_add(&text, "cache_bytes", "1000000");
-	settings_add(&text, "key_bytes_max", "1000");
-	settings_add(&text, "value_bytes_max", "1000000");
-	settings_add(&text, "batch_bytes_max", "1000000");
-	settings_add(&text, "park_bytes_max", "1000000");
-	settings_add(&text, "park_timeout_ms", "%u", wait_ms);
-	settings_add(&text, "read_consistency", "%s", consistency);
-	settings_add(&text, "databases", "1");
-	settings_add(&text, "segments", "0");
-	settings_add(&text, "scripts", "0");
-	settings_add(&text, "script_workers", "0");
-	settings_add(&text, "cross_slot", "allow");
-	settings_add(&text, "number_format", "shortest");
-	settings_add(&text, "client_memory_bytes", "1000000");
-	settings_add(&text, "password_hashes", "1");
-	settings_add(&text, "password_bytes_max", "67108864");
-	settings_add(&text, "password_cost", "standard");
+	settings_add(&text, DERIVED_ROLE, "tcp");
+	settings_add(&text, DERIVED_SINK, "%s", node->sink);
+	settings_add(&text, CONFIG_DATA_DIR, "%s", node->folders.data);
+	settings_add(&text, CONFIG_RUNTIME_DIR, "%s", node->folders.runtime);
+	settings_add(&text, CONFIG_NODE_ID, "%s", node->name);
+	settings_add(
+	    &text, DERIVED_STORE_ID, "07000000000000000000000000000000");
+	settings_add(&text, DERIVED_LISTEN_FD, "%d", WORKER_LISTENER_FD);
+	settings_add(&text, CONFIG_ACCESS, "local");
+	settings_add(&text, CONFIG_CONNECTIONS_MAX, "100");
+	settings_add(&text, CONFIG_TCP_IDLE_TIMEOUT, "0");
+	settings_add(&text, CONFIG_REQUEST_TIMEOUT, "30000");
+	settings_add(&text, CONFIG_CACHE_SIZE, "1000000");
+	settings_add(&text, CONFIG_KEY_SIZE_MAX, "1000");
+	settings_add(&text, CONFIG_VALUE_SIZE_MAX, "1000000");
+	settings_add(&text, CONFIG_BATCH_SIZE_MAX, "1000000");
+	settings_add(&text, CONFIG_PARK_SIZE_MAX, "1000000");
+	settings_add(&text, CONFIG_PARK_TIMEOUT, "%u", wait_ms);
+	settings_add(&text, DERIVED_REPLICATED, "1");
+	settings_add(&text, CONFIG_JOURNAL_SYNC, "always");
+	settings_add(&text, CONFIG_READ_CONSISTENCY, "%s", consistency);
+	settings_add(&text, CONFIG_DATABASES, "1");
+	settings_add(&text, DERIVED_SEGMENTS, "0");
+	settings_add(&text, CONFIG_SCRIPT_WORKERS, "0");
+	settings_add(&text, DERIVED_SCRIPT_PROCESSES, "0");
+	settings_add(&text, CONFIG_CROSS_SLOT, "allow");
+	settings_add(&text, CONFIG_TCP_NUMBER_FORMAT, "shortest");
+	settings_add(&text, CONFIG_CLIENT_MEMORY, "1000000");
+	settings_add(&text, DERIVED_PASSWORD_HASHES, "1");
+	settings_add(&text, DERIVED_PASSWORD_BYTES_MAX, "67108864");
+	settings_add(&text, DERIVED_PASSWORD_COST, "standard");
 	node->frontend.listener = node->listener;
 	worker_process_start(&node->frontend, "frontend", &text);
 	worker_process_await_ready(&node->frontend);

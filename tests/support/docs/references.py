@@ -55,7 +55,7 @@ SECTION_GUIDES = {
 
 # `make install` edits the lines with "`server -config FILE".
 YAML_INTRODUCTION = """\
-# In kvstore's source, make docs generates this file from config/schema.def.
+# make docs generates this file from common/worker/schema.def in the source.
 #
 # kvstore's configuration: every setting with its default. Remove or comment
 # out the settings that you do not change, so that releases that lack them can
@@ -165,7 +165,7 @@ def generate_settings() -> str:
             ([format_names(setting), code(setting["default"]),
               format_values(setting), escape(describe(setting))]
              for setting in settings)))
-    return format_page("config/schema.def", "Settings", blocks)
+    return format_page("common/worker/schema.def", "Settings", blocks)
 
 
 def format_yaml_setting(setting: Row, indent: str) -> str:

@@ -61,13 +61,14 @@ take_settings(struct fake *fake)
 	CHECK(settings_parse(message.payload, &fake->settings, &err) ==
 	    STATUS_OK);
 	snprintf(name, sizeof(name), "fake-%s",
-	    settings_string(fake->settings, "name"));
-	path_join(path, settings_string(fake->settings, "runtime_dir"), name);
+	    settings_string(fake->settings, DERIVED_NAME));
+	path_join(
+	    path, settings_string(fake->settings, CONFIG_RUNTIME_DIR), name);
 	CHECK(file_replace(file_system_real(), path, message.payload, &err) ==
 	    STATUS_OK);
 	name[4] = '.';
 	path_join(fake->behaviour_path,
-	    settings_string(fake->settings, "data_dir"), name);
+	    settings_string(fake->settings, CONFIG_DATA_DIR), name);
 	if (file_read_whole(file_system_real(), fake->behaviour_path,
 		sizeof(fake->behaviour) - 1, &behaviour, &err) == STATUS_OK &&
 	    buffer_size(&behaviour) > 0)
@@ -107,7 +108,8 @@ misbehave_at_start(const struct fake *fake)
 static void
 serve(const struct fake *fake)
 {
-	int interval_ms = (int)settings_u64(fake->settings, "heartbeat_ms");
+	int interval_ms =
+	    (int)settings_u64(fake->settings, DERIVED_HEARTBEAT_MS);
 	bool is_mute = word(fake, "mute") != NULL;
 
 	for (;;) {
@@ -152,8 +154,8 @@ main(void)
 
 		(void)nanosleep(&pause, NULL);
 	}
-	fprintf(
-	    stderr, "fake %s ends\n", settings_string(fake.settings, "name"));
+	fprintf(stderr, "fake %s ends\n",
+	    settings_string(fake.settings, DERIVED_NAME));
 	settings_close(fake.settings);
 	return EXIT_SUCCESS;
 }

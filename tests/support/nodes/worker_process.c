@@ -51,11 +51,11 @@ worker_process_start(struct worker_process *process, const char *program,
 	struct error err;
 	int ends[2];
 
-	settings_add(settings, "server_version", KVSTORE_VERSION);
-	settings_add(settings, "name", "%s", program);
-	settings_add(settings, "log_level", "error");
-	settings_add(settings, "heartbeat_ms", "5000");
-	settings_add(settings, "stop_ms", "5000");
+	settings_add(settings, DERIVED_SERVER_VERSION, KVSTORE_VERSION);
+	settings_add(settings, DERIVED_NAME, "%s", program);
+	settings_add(settings, CONFIG_LOG_LEVEL, "error");
+	settings_add(settings, DERIVED_HEARTBEAT_MS, "5000");
+	settings_add(settings, DERIVED_STOP_MS, "5000");
 	CHECK(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
 	process->pid = fork();
 	CHECK(process->pid >= 0);
@@ -159,29 +159,28 @@ void
 worker_settings_storaged(struct buffer *settings,
     const struct store_folders *folders, const char *sink, bool is_replicated)
 {
-	settings_add(settings, "data_dir", "%s", folders->data);
-	settings_add(settings, "runtime_dir", "%s", folders->runtime);
+	settings_add(settings, CONFIG_DATA_DIR, "%s", folders->data);
+	settings_add(settings, CONFIG_RUNTIME_DIR, "%s", folders->runtime);
 	/* No two replicas have the same. */
-	settings_add(settings, "store_id", "07%014llx0000000000000000",
+	settings_add(settings, DERIVED_STORE_ID, "07%014llx0000000000000000",
 	    is_replicated
 		? (unsigned long long)hash64(slice_of_string(folders->data)) >>
 		    8
 		: 0);
-	settings_add(settings, "shard", "0");
-	settings_add(settings, "sink", "%s", sink);
-	settings_add(settings, "max_mem_bytes", "131072");
-	settings_add(settings, "cache_bytes", "1000000");
-	settings_add(settings, "journal_sync", "always");
-	settings_add(settings, "journal_sync_interval_ms", "1000");
-	settings_add(settings, "journal_segment_bytes", "65536");
-	settings_add(settings, "compression", "lz4");
-	settings_add(settings, "scrub_bytes_per_s", "0");
-	settings_add(settings, "scrub_interval_ms", "0");
-	settings_add(settings, "feed_bytes", "1048576");
-	settings_add(settings, "size_limits", "%s", "");
-	settings_add(settings, "databases", "255");
-	settings_add(settings, "disk_hard_bytes", "1");
-	settings_add(settings, "disk_reserve_bytes", "1");
+	settings_add(settings, DERIVED_SINK, "%s", sink);
+	settings_add(settings, CONFIG_MAX_MEM_SIZE, "131072");
+	settings_add(settings, CONFIG_CACHE_SIZE, "1000000");
+	settings_add(settings, CONFIG_JOURNAL_SYNC, "always");
+	settings_add(settings, CONFIG_JOURNAL_SYNC_INTERVAL, "1000");
+	settings_add(settings, CONFIG_JOURNAL_SEGMENT_SIZE, "65536");
+	settings_add(settings, CONFIG_COMPRESSION, "lz4");
+	settings_add(settings, CONFIG_SCRUB_RATE, "0");
+	settings_add(settings, CONFIG_SCRUB_INTERVAL, "0");
+	settings_add(settings, CONFIG_WATCH_HISTORY, "1048576");
+	settings_add(settings, DERIVED_SIZE_LIMITS, "%s", "");
+	settings_add(settings, CONFIG_DATABASES, "255");
+	settings_add(settings, CONFIG_DISK_HARD_LIMIT, "1");
+	settings_add(settings, CONFIG_DISK_RESERVE, "1");
 	if (is_replicated)
-		settings_add(settings, "replicated", "1");
+		settings_add(settings, DERIVED_REPLICATED, "1");
 }

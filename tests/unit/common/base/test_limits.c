@@ -133,7 +133,7 @@ configuration_has_the_same_limits(void)
 	struct buffer schema = {0};
 	const char *text;
 
-	read_text("config/schema.def", &schema);
+	read_text("common/worker/schema.def", &schema);
 	text = (const char *)schema.data;
 	CU_ASSERT_EQUAL(KEY_BYTES_MAX, 65535);
 	CU_ASSERT_PTR_NOT_NULL(

@@ -11,18 +11,20 @@ settings_come_back_as_they_went(void)
 	struct settings *settings;
 	struct error err;
 
-	settings_add(&text, "name", "%s-%u", "http", 0u);
-	settings_add(&text, "listen_fd", "%d", 4);
-	settings_add(&text, "path", "%s", "a\nb\\n=c");
-	settings_add(&text, "empty", "%s", "");
-	settings_add(&text, "limits.big", "18446744073709551615");
+	settings_add(&text, DERIVED_NAME, "%s-%u", "http", 0u);
+	settings_add(&text, DERIVED_LISTEN_FD, "%d", 4);
+	settings_add(&text, CONFIG_DATA_DIR, "%s", "a\nb\\n=c");
+	settings_add(&text, CONFIG_PEERS, "%s", "");
+	settings_add_named(&text, "limits.big", "18446744073709551615");
 	ASSERT_OK(settings_parse(buffer_slice(&text), &settings, &err), &err);
-	CU_ASSERT_STRING_EQUAL(settings_string(settings, "name"), "http-0");
-	CU_ASSERT_EQUAL(settings_u64(settings, "listen_fd"), 4);
-	CU_ASSERT_STRING_EQUAL(settings_string(settings, "path"), "a\nb\\n=c");
-	CU_ASSERT_STRING_EQUAL(settings_string(settings, "empty"), "");
-	CU_ASSERT_EQUAL(settings_u64(settings, "limits.big"), UINT64_MAX);
-	CU_ASSERT_FALSE(settings_has(settings, "off"));
+	CU_ASSERT_STRING_EQUAL(
+	    settings_string(settings, DERIVED_NAME), "http-0");
+	CU_ASSERT_EQUAL(settings_u64(settings, DERIVED_LISTEN_FD), 4);
+	CU_ASSERT_STRING_EQUAL(
+	    settings_string(settings, CONFIG_DATA_DIR), "a\nb\\n=c");
+	CU_ASSERT_STRING_EQUAL(settings_string(settings, CONFIG_PEERS), "");
+	CU_ASSERT_EQUAL(settings_named_u64(settings, "limits.big"), UINT64_MAX);
+	CU_ASSERT_FALSE(settings_has(settings, CONFIG_ARCHIVE));
 	settings_close(settings);
 	buffer_deinit(&text);
 }

@@ -48,7 +48,8 @@ on_start(void *context, struct worker *worker, struct error *err)
 	struct duty *duty = context;
 
 	duty->worker = worker;
-	duty->behaviour = settings_string(worker_settings(worker), "behaviour");
+	duty->behaviour =
+	    settings_named_string(worker_settings(worker), "behaviour");
 	duty->timer = loop_timer_create(worker_loop(worker), on_drained, duty);
 	if (strcmp(duty->behaviour, "cannot_start") == 0)
 		return error_set(err, STATUS_CORRUPT, "nothing fits");
@@ -129,20 +130,20 @@ child_start(const char *behaviour, int metrics)
 
 	CHECK(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) == 0);
 	if (strcmp(behaviour, "server_without_release") != 0)
-		settings_add(&text, "server_version", "%s",
+		settings_add(&text, DERIVED_SERVER_VERSION, "%s",
 		    strcmp(behaviour, "previous_server") == 0
 			? VERSION_PREVIOUS
 			: KVSTORE_VERSION);
-	settings_add(&text, "name", "test-0");
-	settings_add(&text, "log_level", "warn");
-	settings_add(&text, "heartbeat_ms", "10");
-	settings_add(&text, "stop_ms", "%d",
+	settings_add(&text, DERIVED_NAME, "test-0");
+	settings_add(&text, CONFIG_LOG_LEVEL, "warn");
+	settings_add(&text, DERIVED_HEARTBEAT_MS, "10");
+	settings_add(&text, DERIVED_STOP_MS, "%d",
 	    strcmp(behaviour, "never_stops") == 0 ? 100 : PATIENCE_MS);
-	settings_add(&text, "behaviour", "%s", behaviour);
+	settings_add_named(&text, "behaviour", "%s", behaviour);
 	/* Its series file cannot be made there, which is no reason to end. */
-	settings_add(&text, "runtime_dir", "/proc/self/nothing");
+	settings_add(&text, CONFIG_RUNTIME_DIR, "/proc/self/nothing");
 	if (metrics >= 0)
-		settings_add(&text, "metrics_fd", "%d", METRICS_FD);
+		settings_add(&text, DERIVED_METRICS_FD, "%d", METRICS_FD);
 	ASSERT_OK(control_message_send(
 		      ends[0], CONTROL_SETTINGS, buffer_slice(&text), &err),
 	    &err);

@@ -1,4 +1,5 @@
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/os/file.h"
@@ -43,6 +44,46 @@ plan_of(const char *http_workers, const char *tcp_workers,
 	plan = plan_create(&config, &facts);
 	config_deinit(&config);
 	return plan;
+}
+
+/* Returns "absent" if the worker does not get it. Valid until the next call. */
+static const char *
+setting_of(const struct plan *plan, size_t worker, enum config_key key)
+{
+	static char text[200];
+	struct settings *settings;
+	struct error err;
+
+	ASSERT_OK(settings_parse(buffer_slice(&plan->workers[worker].settings),
+		      &settings, &err),
+	    &err);
+	snprintf(text, sizeof(text), "%s",
+	    settings_string_or(settings, key, "absent"));
+	settings_close(settings);
+	return text;
+}
+
+static bool
+has(const struct plan *plan, size_t worker, enum config_key key)
+{
+	return strcmp(setting_of(plan, worker, key), "absent") != 0;
+}
+
+#define ASSERT_SETTING(worker, key, expected) \
+	CU_ASSERT_STRING_EQUAL(setting_of(plan, worker, key), expected)
+
+/* Asserts what the descriptor `offset` after the one that `key` names is. */
+static void
+assert_fd(const struct plan *plan, size_t index, enum config_key key,
+    unsigned offset, struct plan_fd expected)
+{
+	const struct worker_plan *worker = &plan->workers[index];
+	size_t place = strtoul(setting_of(plan, index, key), NULL, 10) +
+	    offset - CONTROL_FD - 1;
+
+	CU_ASSERT_TRUE_FATAL(place < worker->fd_count);
+	CU_ASSERT_EQUAL(worker->fds[place].kind, expected.kind);
+	CU_ASSERT_EQUAL(worker->fds[place].which, expected.which);
 }
 
 static void
@@ -119,72 +160,36 @@ more_than_two_workers_for_a_processor_are_spare(void)
 	set(&config, CONFIG_TCP_WORKERS, "8");
 	plan = plan_create(&config, &here);
 	for (size_t i = 0; i < plan->worker_count; i++) {
-		const struct worker_plan *worker = &plan->workers[i];
-		struct settings *settings;
-		struct error err;
-
-		ASSERT_OK(settings_parse(
-			      buffer_slice(&worker->settings), &settings, &err),
-		    &err);
-		if (settings_has(settings, "spare")) {
-			CU_ASSERT_EQUAL(worker->role, WORKER_TCP);
-			spares++;
-		}
-		settings_close(settings);
+		if (!has(plan, i, DERIVED_SPARE))
+			continue;
+		CU_ASSERT_EQUAL(plan->workers[i].role, WORKER_TCP);
+		spares++;
 	}
 	CU_ASSERT_EQUAL(spares, 4);
 	plan_close(plan);
 	config_deinit(&config);
 }
 
-/* Every *_fd of the settings must name a planned descriptor, each once. */
 static void
 settings_name_each_descriptor_by_its_place(void)
 {
 	struct plan *plan = plan_of("64", "64", "16", ":2112");
-	const struct worker_plan *exporter =
-	    &plan->workers[plan->worker_count - 1];
-	struct settings *settings;
-	struct error err;
+	size_t exporter = plan->worker_count - 1;
 
 	/* All but the replicator, the archiver and the sharder. */
 	CU_ASSERT_EQUAL(plan->worker_count, PLAN_WORKERS_MAX - 3);
-	ASSERT_OK(
-	    settings_parse(buffer_slice(&exporter->settings), &settings, &err),
-	    &err);
-	CU_ASSERT_EQUAL(settings_u64(settings, "segments"), plan->worker_count);
+	ASSERT_SETTING(exporter, DERIVED_SEGMENTS, "147");
 	for (unsigned i = 0; i < plan->worker_count; i++) {
-		char key[32];
-		uint64_t place;
+		const struct role *role = &roles[plan->workers[i].role];
+		const struct plan_fd metrics = {PLAN_FD_METRICS, i};
 
-		snprintf(key, sizeof(key), "segment_%u_fd", i);
-		place = settings_u64(settings, key) - CONTROL_FD - 1;
-		CU_ASSERT_TRUE_FATAL(place < exporter->fd_count);
-		CU_ASSERT_EQUAL(exporter->fds[place].kind, PLAN_FD_METRICS);
-		CU_ASSERT_EQUAL(exporter->fds[place].which, i);
-	}
-	settings_close(settings);
-	for (unsigned i = 0; i < plan->worker_count; i++) {
-		const struct worker_plan *worker = &plan->workers[i];
-		uint64_t place;
-
-		ASSERT_OK(settings_parse(
-			      buffer_slice(&worker->settings), &settings, &err),
-		    &err);
-		place = settings_u64(settings, "metrics_fd") - CONTROL_FD - 1;
-		CU_ASSERT_EQUAL(worker->fds[place].kind, PLAN_FD_METRICS);
-		CU_ASSERT_EQUAL(worker->fds[place].which, i);
-		place = settings_u64(settings, "lock_fd") - CONTROL_FD - 1;
-		CU_ASSERT_EQUAL(worker->fds[place].kind, PLAN_FD_LOCK);
-		if (roles[worker->role].has_listener) {
-			place = settings_u64(settings, "listen_fd") -
-			    CONTROL_FD - 1;
-			CU_ASSERT_EQUAL(
-			    worker->fds[place].kind, PLAN_FD_LISTENER);
-			CU_ASSERT_EQUAL(worker->fds[place].which,
-			    roles[worker->role].listener);
-		}
-		settings_close(settings);
+		assert_fd(plan, exporter, DERIVED_FIRST_SEGMENT, i, metrics);
+		assert_fd(plan, i, DERIVED_METRICS_FD, 0, metrics);
+		assert_fd(plan, i, DERIVED_LOCK_FD, 0,
+		    (struct plan_fd){PLAN_FD_LOCK, 0});
+		if (role->has_listener)
+			assert_fd(plan, i, DERIVED_LISTEN_FD, 0,
+			    (struct plan_fd){PLAN_FD_LISTENER, role->listener});
 	}
 	plan_close(plan);
 }
@@ -193,23 +198,14 @@ static void
 settings_carry_numbers_in_base_units(void)
 {
 	struct plan *plan = plan_of("1", "1", "1", ":2112");
-	struct settings *settings;
-	struct error err;
 
-	ASSERT_OK(settings_parse(buffer_slice(&plan->workers[0].settings),
-		      &settings, &err),
-	    &err);
-	CU_ASSERT_STRING_EQUAL(settings_string(settings, "name"), "storaged-0");
-	CU_ASSERT_STRING_EQUAL(
-	    settings_string(settings, "sink"), "/r/sink-0.sock");
-	CU_ASSERT_STRING_EQUAL(
-	    settings_string(settings, "store_id"), facts.store_id);
-	CU_ASSERT_EQUAL(settings_u64(settings, "max_mem_bytes"), 1 << 20);
-	CU_ASSERT_EQUAL(settings_u64(settings, "stop_ms"), 1500);
-	CU_ASSERT_EQUAL(settings_u64(settings, "heartbeat_ms"), 500);
-	CU_ASSERT_EQUAL(
-	    settings_u64(settings, "journal_sync_interval_ms"), 100);
-	settings_close(settings);
+	ASSERT_SETTING(0, DERIVED_NAME, "storaged-0");
+	ASSERT_SETTING(0, DERIVED_SINK, "/r/sink-0.sock");
+	ASSERT_SETTING(0, DERIVED_STORE_ID, facts.store_id);
+	ASSERT_SETTING(0, CONFIG_MAX_MEM_SIZE, "1048576");
+	ASSERT_SETTING(0, DERIVED_STOP_MS, "1500");
+	ASSERT_SETTING(0, DERIVED_HEARTBEAT_MS, "500");
+	ASSERT_SETTING(0, CONFIG_JOURNAL_SYNC_INTERVAL, "100");
 	plan_close(plan);
 }
 
@@ -293,21 +289,6 @@ doors_that_are_off_have_no_workers(void)
 	config_deinit(&config);
 }
 
-static const char *
-setting_of(struct plan *plan, unsigned worker, const char *key)
-{
-	static char text[200];
-	struct settings *settings;
-	struct error err;
-
-	ASSERT_OK(settings_parse(buffer_slice(&plan->workers[worker].settings),
-		      &settings, &err),
-	    &err);
-	snprintf(text, sizeof(text), "%s", settings_string(settings, key));
-	settings_close(settings);
-	return text;
-}
-
 static void
 in_a_cluster_the_replicator_has_the_sink(void)
 {
@@ -322,20 +303,18 @@ in_a_cluster_the_replicator_has_the_sink(void)
 	plan = plan_create(&config, &facts);
 	CU_ASSERT_EQUAL_FATAL(plan->worker_count, 7);
 	CU_ASSERT_STRING_EQUAL(plan->workers[5].name, "indexer");
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 5, "replicated"), "1");
+	ASSERT_SETTING(5, DERIVED_REPLICATED, "1");
 	CU_ASSERT_EQUAL(plan->workers[1].role, WORKER_REPLICATOR);
-	CU_ASSERT_STRING_EQUAL(
-	    setting_of(plan, 0, "sink"), "/r/storaged-0.sock");
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 0, "replicated"), "1");
-	CU_ASSERT_STRING_EQUAL(
-	    setting_of(plan, 1, "storaged"), "/r/storaged-0.sock");
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 1, "sink"), "/r/sink-0.sock");
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 1, "peers"), "b:10002");
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 1, "quorum_size"), "2");
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 1, "tls_key"), "");
+	ASSERT_SETTING(0, DERIVED_SINK, "/r/storaged-0.sock");
+	ASSERT_SETTING(0, DERIVED_REPLICATED, "1");
+	ASSERT_SETTING(1, DERIVED_STORAGED_SOCKET, "/r/storaged-0.sock");
+	ASSERT_SETTING(1, DERIVED_SINK, "/r/sink-0.sock");
+	ASSERT_SETTING(1, CONFIG_PEERS, "b:10002");
+	ASSERT_SETTING(1, CONFIG_QUORUM_SIZE, "2");
+	ASSERT_SETTING(1, CONFIG_TLS_KEY, "absent");
 	/* The metrics of the http worker and of the tcp worker. */
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 1, "segments"), "2");
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 3, "sink"), "/r/sink-0.sock");
+	ASSERT_SETTING(1, DERIVED_SEGMENTS, "2");
+	ASSERT_SETTING(3, DERIVED_SINK, "/r/sink-0.sock");
 	plan_close(plan);
 	config_deinit(&config);
 }
@@ -351,8 +330,8 @@ one_script_worker_remains_without_lua(void)
 	plan = plan_create(&config, &facts);
 	CU_ASSERT_EQUAL_FATAL(plan->worker_count, 6);
 	CU_ASSERT_STRING_EQUAL(plan->workers[1].name, "script-0");
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 3, "script_workers"), "1");
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 3, "scripts"), "0");
+	ASSERT_SETTING(3, DERIVED_SCRIPT_PROCESSES, "1");
+	ASSERT_SETTING(3, CONFIG_SCRIPT_WORKERS, "0");
 	plan_close(plan);
 	config_deinit(&config);
 }
@@ -370,17 +349,14 @@ a_node_with_data_goes_on_alone(void)
 	set(&config, CONFIG_REPLICATION_ADDR, ":10001");
 	with_data.standing = PLAN_ALONE;
 	plan = plan_create(&config, &with_data);
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 0, "sink"), "/r/sink-0.sock");
-	CU_ASSERT_STRING_EQUAL(
-	    setting_of(plan, 1, "storaged"), "/r/sink-0.sock");
-	CU_ASSERT_STRING_EQUAL(
-	    setting_of(plan, 1, "sink"), "/r/replicator-0.sock");
+	ASSERT_SETTING(0, DERIVED_SINK, "/r/sink-0.sock");
+	ASSERT_SETTING(1, DERIVED_STORAGED_SOCKET, "/r/sink-0.sock");
+	ASSERT_SETTING(1, DERIVED_SINK, "/r/replicator-0.sock");
 	with_data.standing = PLAN_FORMING;
 	plan_replace(plan, plan_create(&config, &with_data));
-	CU_ASSERT_STRING_EQUAL(
-	    setting_of(plan, 0, "sink"), "/r/storaged-0.sock");
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 0, "forming"), "1");
-	CU_ASSERT_STRING_EQUAL(setting_of(plan, 1, "sink"), "/r/sink-0.sock");
+	ASSERT_SETTING(0, DERIVED_SINK, "/r/storaged-0.sock");
+	ASSERT_SETTING(0, DERIVED_FORMING, "1");
+	ASSERT_SETTING(1, DERIVED_SINK, "/r/sink-0.sock");
 	plan_close(plan);
 	config_deinit(&config);
 }
@@ -388,35 +364,17 @@ a_node_with_data_goes_on_alone(void)
 static void
 an_archive_has_a_worker_that_copies_the_journal(void)
 {
-	const struct worker_plan *archiver = NULL;
-	struct settings *settings;
 	struct config config;
 	struct plan *plan;
-	struct error err;
 
 	config_init(&config);
-	set(&config, CONFIG_SCRIPT_WORKERS, "0");
 	set(&config, CONFIG_ARCHIVE, "/archive");
 	plan = plan_create(&config, &facts);
-	for (size_t i = 0; i < plan->worker_count; i++)
-		if (plan->workers[i].role == WORKER_ARCHIVER)
-			archiver = &plan->workers[i];
-	CU_ASSERT_PTR_NOT_NULL_FATAL(archiver);
-	CU_ASSERT_STRING_EQUAL(archiver->name, "archiver");
-	ASSERT_OK(
-	    settings_parse(buffer_slice(&archiver->settings), &settings, &err),
-	    &err);
-	CU_ASSERT_STRING_EQUAL(
-	    settings_string(settings, "archive"), "/archive");
-	CU_ASSERT_EQUAL(settings_u64(settings, "archive_interval_ms"), 10000);
-	CU_ASSERT_PTR_NOT_NULL(
-	    strstr(settings_string(settings, "journal"), "/shard-0/journal"));
-	settings_close(settings);
-	ASSERT_OK(settings_parse(buffer_slice(&plan->workers[0].settings),
-		      &settings, &err),
-	    &err);
-	CU_ASSERT_TRUE(settings_has(settings, "archive_backlog_bytes"));
-	settings_close(settings);
+	CU_ASSERT_STRING_EQUAL(plan->workers[1].name, "archiver");
+	ASSERT_SETTING(1, CONFIG_ARCHIVE, "/archive");
+	ASSERT_SETTING(1, CONFIG_ARCHIVE_INTERVAL, "10000");
+	ASSERT_SETTING(1, DERIVED_JOURNAL, "/d/shard-0/journal");
+	CU_ASSERT_TRUE(has(plan, 0, CONFIG_ARCHIVE_BACKLOG));
 	plan_close(plan);
 	config_deinit(&config);
 }
@@ -426,10 +384,8 @@ a_file_that_the_workers_may_not_read_is_a_descriptor(void)
 {
 	struct plan_facts known = facts;
 	const struct worker_plan *http = NULL;
-	struct settings *settings;
 	struct config config;
 	struct plan *plan;
-	struct error err;
 
 	known.copied_ns[CONFIG_PORT_TLS_KEY] = 77;
 	config_init(&config);
@@ -438,41 +394,13 @@ a_file_that_the_workers_may_not_read_is_a_descriptor(void)
 	set(&config, CONFIG_PORT_TLS_KEY, "/c.key");
 	plan = plan_create(&config, &known);
 	http = &plan->workers[2];
-	ASSERT_OK(
-	    settings_parse(buffer_slice(&http->settings), &settings, &err),
-	    &err);
-	CU_ASSERT_STRING_EQUAL(
-	    settings_string(settings, "tls_certificate"), "/c.pem");
-	CU_ASSERT_STRING_EQUAL(
-	    settings_string(settings, "tls_key"), "/proc/self/fd/7");
-	CU_ASSERT_EQUAL(settings_u64(settings, "tls_key_fd"), 7);
+	ASSERT_SETTING(2, CONFIG_PORT_TLS_CERTIFICATE, "/c.pem");
+	ASSERT_SETTING(2, CONFIG_PORT_TLS_KEY, "/proc/self/fd/7");
 	CU_ASSERT_EQUAL(http->fds[7 - CONTROL_FD - 1].kind, PLAN_FD_FILE);
 	CU_ASSERT_EQUAL(
 	    http->fds[7 - CONTROL_FD - 1].which, CONFIG_PORT_TLS_KEY);
-	settings_close(settings);
 	plan_close(plan);
 	config_deinit(&config);
-}
-
-/* Returns a setting of the sharder, or "absent". */
-static const char *
-get_sharder_setting(const struct config *config, const char *key)
-{
-	static char value[64];
-	struct plan *plan = plan_create(config, &facts);
-	struct settings *settings;
-	struct error err;
-
-	CU_ASSERT_EQUAL_FATAL(plan->workers[1].role, WORKER_SHARDER);
-	ASSERT_OK(settings_parse(buffer_slice(&plan->workers[1].settings),
-		      &settings, &err),
-	    &err);
-	snprintf(value, sizeof(value), "%s",
-	    settings_has(settings, key) ? settings_string(settings, key)
-					: "absent");
-	settings_close(settings);
-	plan_close(plan);
-	return value;
 }
 
 static void
@@ -481,73 +409,126 @@ the_sharder_defaults_to_the_login_and_the_ca_of_its_node(void)
 	static const struct {
 		enum config_key key; /* stays set for the later steps */
 		const char *value;
-		const char *setting;
+		enum config_key setting;
 		const char *expected;
 	} steps[] = {
-	    {CONFIG_SHARDS_ENABLED, "yes", "shards_user", "absent"},
-	    {CONFIG_ACCESS, "users", "tls_authority", "absent"},
-	    {CONFIG_PASSWORD, "first", "password", "first"},
-	    {CONFIG_FIRST_USER, "admin", "shards_user", "admin"},
-	    {CONFIG_SHARDS_USER, "link", "shards_user", "link"},
-	    {CONFIG_SHARDS_PASSWORD_FILE, "/file", "password", "absent"},
-	    {CONFIG_PORT_TLS_CERTIFICATE, "/pem", "tls_authority", ""},
-	    {CONFIG_PORT_TLS_AUTHORITY, "/ca", "tls_authority", "/ca"},
-	    {CONFIG_SHARDS_TLS_AUTHORITY, "/own", "tls_authority", "/own"},
-	    {CONFIG_SHARDS_TLS, "no", "tls_authority", "absent"},
+	    {CONFIG_SHARDS_ENABLED, "yes", CONFIG_SHARDS_USER, "absent"},
+	    {CONFIG_ACCESS, "users", CONFIG_SHARDS_TLS, "no"},
+	    {CONFIG_PASSWORD, "first", CONFIG_SHARDS_PASSWORD, "first"},
+	    {CONFIG_FIRST_USER, "admin", CONFIG_SHARDS_USER, "admin"},
+	    {CONFIG_SHARDS_USER, "link", CONFIG_SHARDS_USER, "link"},
+	    {CONFIG_SHARDS_PASSWORD_FILE, "/file", CONFIG_SHARDS_PASSWORD,
+		"absent"},
+	    {CONFIG_PORT_TLS_CERTIFICATE, "/pem", CONFIG_SHARDS_TLS, "yes"},
+	    {CONFIG_PORT_TLS_AUTHORITY, "/ca", CONFIG_SHARDS_TLS_AUTHORITY,
+		"/ca"},
+	    {CONFIG_SHARDS_TLS_AUTHORITY, "/own", CONFIG_SHARDS_TLS_AUTHORITY,
+		"/own"},
+	    {CONFIG_SHARDS_TLS, "no", CONFIG_SHARDS_TLS_AUTHORITY, "absent"},
 	};
 	struct config config;
 
 	config_init(&config);
 	for (size_t i = 0; i < SUITE_COUNT(steps); i++) {
+		struct plan *plan;
+
 		set(&config, steps[i].key, steps[i].value);
-		CU_ASSERT_STRING_EQUAL(
-		    get_sharder_setting(&config, steps[i].setting),
-		    steps[i].expected);
+		plan = plan_create(&config, &facts);
+		CU_ASSERT_EQUAL_FATAL(plan->workers[1].role, WORKER_SHARDER);
+		ASSERT_SETTING(1, steps[i].setting, steps[i].expected);
+		plan_close(plan);
 	}
 	config_deinit(&config);
 }
 
-/* The worker with the password; the others only know of the user. */
+/* Lists the workers whose settings or files have the value of `secret`. */
 static const char *
-who_makes_the_first_user(const char *tcp_address)
+list_holders(const struct config *config, const struct plan_facts *known,
+    enum config_key secret)
 {
-	static char maker[32];
-	struct config config;
-	struct plan *plan;
+	static char names[200];
+	const char *value = config_text(config, secret);
+	struct plan *plan = plan_create(config, known);
+	size_t size = 0;
 
-	config_init(&config);
-	set(&config, CONFIG_PASSWORD, "s3cret");
-	set(&config, CONFIG_ACCESS, "users");
-	set(&config, CONFIG_HTTP_WORKERS, "2");
-	set(&config, CONFIG_TCP_ADDR, tcp_address);
-	plan = plan_create(&config, &facts);
-	maker[0] = '\0';
+	names[0] = '\0';
 	for (size_t i = 0; i < plan->worker_count; i++) {
 		const struct worker_plan *worker = &plan->workers[i];
-		struct settings *settings;
-		struct error err;
+		struct slice text = buffer_slice(&worker->settings);
+		bool holds =
+		    memmem(text.data, text.size, value, strlen(value)) != NULL;
 
-		ASSERT_OK(settings_parse(
-			      buffer_slice(&worker->settings), &settings, &err),
-		    &err);
-		CU_ASSERT_EQUAL(settings_has(settings, "first_user"),
-		    roles[worker->role].has_listener);
-		if (settings_has(settings, "first_password")) {
-			CU_ASSERT_STRING_EQUAL(maker, "");
-			snprintf(maker, sizeof(maker), "%s", worker->name);
-		}
-		settings_close(settings);
+		for (size_t j = 0; j < worker->fd_count; j++)
+			holds |= worker->fds[j].kind == PLAN_FD_FILE &&
+			    worker->fds[j].which == secret;
+		for (size_t j = 0; j < worker->file_count; j++)
+			holds |= worker->files[j].setting == secret;
+		if (holds)
+			size +=
+			    (size_t)snprintf(names + size, sizeof(names) - size,
+				"%s%s", size > 0 ? " " : "", worker->name);
 	}
 	plan_close(plan);
-	config_deinit(&config);
-	return maker;
+	return names;
 }
 
 static void
-one_worker_makes_the_first_user(void)
+each_secret_reaches_only_the_workers_that_need_it(void)
 {
-	CU_ASSERT_STRING_EQUAL(who_makes_the_first_user(":9090"), "tcp-0");
-	CU_ASSERT_STRING_EQUAL(who_makes_the_first_user("off"), "tcp-0");
+	static const struct {
+		enum config_key key; /* stays set for the later steps */
+		const char *value;
+		enum config_key secret;
+		const char *holders;
+	} steps[] = {
+	    {CONFIG_PASSWORD, "secret1", CONFIG_PASSWORD, "replicator-0"},
+	    {CONFIG_ACCESS, "users", CONFIG_PASSWORD,
+		"replicator-0 sharder tcp-0"},
+	    {CONFIG_TCP_ADDR, "off", CONFIG_PASSWORD,
+		"replicator-0 sharder tcp-0"},
+	    {CONFIG_FIRST_USER, "admin", CONFIG_FIRST_USER,
+		"replicator-0 sharder http-0 tcp-0 tcp-1 exporter"},
+	    {CONFIG_PASSWORD_FILE, "/secret2", CONFIG_PASSWORD, ""},
+	    {CONFIG_ACCESS, "users", CONFIG_PASSWORD_FILE,
+		"replicator-0 sharder tcp-0"},
+	    {CONFIG_SHARDS_PASSWORD, "secret3", CONFIG_SHARDS_PASSWORD,
+		"sharder"},
+	    {CONFIG_ACCESS, "users", CONFIG_PASSWORD_FILE,
+		"replicator-0 tcp-0"},
+	    {CONFIG_SHARDS_PASSWORD_FILE, "/secret4",
+		CONFIG_SHARDS_PASSWORD_FILE, "sharder"},
+	    {CONFIG_ACCESS, "local", CONFIG_SHARDS_PASSWORD, ""},
+	    {CONFIG_METRICS_TOKEN_FILE, "/secret5", CONFIG_METRICS_TOKEN_FILE,
+		""},
+	    {CONFIG_METRICS_ACCESS, "token", CONFIG_METRICS_TOKEN_FILE,
+		"exporter"},
+	    {CONFIG_PORT_TLS_KEY, "/secret6", CONFIG_PORT_TLS_KEY, ""},
+	    {CONFIG_PORT_TLS_CERTIFICATE, "/pem", CONFIG_PORT_TLS_KEY,
+		"http-0 tcp-0 tcp-1 exporter"},
+	    {CONFIG_TLS_KEY, "/secret7", CONFIG_TLS_KEY, "replicator-0"},
+	};
+	struct config config;
+
+	/* A worker of every role. */
+	config_init(&config);
+	set(&config, CONFIG_REPLICATION_ADDR, ":10001");
+	set(&config, CONFIG_SHARDS_ENABLED, "yes");
+	set(&config, CONFIG_ARCHIVE, "/archive");
+	set(&config, CONFIG_RDB_FILE, "/dump.rdb");
+	set(&config, CONFIG_TCP_WORKERS, "2");
+	for (size_t i = 0; i < SUITE_COUNT(steps); i++) {
+		struct plan_facts known = facts;
+
+		set(&config, steps[i].key, steps[i].value);
+		/* As a path, and as the copy of a file that only root reads. */
+		for (uint64_t ns = 0; ns < 2; ns++) {
+			known.copied_ns[steps[i].secret] = ns;
+			CU_ASSERT_STRING_EQUAL(
+			    list_holders(&config, &known, steps[i].secret),
+			    steps[i].holders);
+		}
+	}
+	config_deinit(&config);
 }
 
 static void
@@ -581,7 +562,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_node_with_data_goes_on_alone),
 	    SUITE_CASE(an_archive_has_a_worker_that_copies_the_journal),
 	    SUITE_CASE(a_file_that_the_workers_may_not_read_is_a_descriptor),
-	    SUITE_CASE(one_worker_makes_the_first_user),
+	    SUITE_CASE(each_secret_reaches_only_the_workers_that_need_it),
 	    SUITE_CASE(frontends_stop_before_storaged_and_the_exporter_last),
 	};
 

@@ -54,8 +54,8 @@ worker_start(struct fixture *fixture, unsigned number)
 	struct buffer text = {0};
 	struct error err;
 
-	settings_add(&text, "name", "tcp-%u", number);
-	settings_add(&text, "runtime_dir", "%s", fixture->scratch.path);
+	settings_add(&text, DERIVED_NAME, "tcp-%u", number);
+	settings_add(&text, CONFIG_RUNTIME_DIR, "%s", fixture->scratch.path);
 	CHECK(
 	    settings_parse(buffer_slice(&text), &settings, &err) == STATUS_OK);
 	buffer_deinit(&text);

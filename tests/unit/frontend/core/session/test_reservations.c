@@ -40,7 +40,7 @@ fixture_init(struct fixture *fixture)
 
 	*fixture = (struct fixture){.loop = loop_create()};
 	/* No third worker is found. */
-	settings_add(&text, "runtime_dir", "%s", "/nonexistent");
+	settings_add(&text, CONFIG_RUNTIME_DIR, "%s", "/nonexistent");
 	ASSERT_OK(settings_parse(buffer_slice(&text), &fixture->settings, &err),
 	    &err);
 	buffer_deinit(&text);

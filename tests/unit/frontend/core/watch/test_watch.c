@@ -97,7 +97,7 @@ fixture_init(struct fixture *fixture)
 	fixture->ends_ms = loop_now_ms(fixture->loop) + PATIENCE_MS;
 	fixture->tick = loop_timer_create(fixture->loop, on_tick, fixture);
 	loop_timer_start(fixture->tick, 0);
-	settings_add(&text, "runtime_dir", "%s", fixture->store.runtime);
+	settings_add(&text, CONFIG_RUNTIME_DIR, "%s", fixture->store.runtime);
 	ASSERT_OK(settings_parse(buffer_slice(&text), &settings, &err), &err);
 	buffer_deinit(&text);
 	front->loop = fixture->loop;

@@ -42,7 +42,7 @@ fixture_init(struct fixture *fixture)
 	struct error err;
 
 	*fixture = (struct fixture){.loop = loop_create()};
-	settings_add(&text, "runtime_dir", "%s", "/nonexistent");
+	settings_add(&text, CONFIG_RUNTIME_DIR, "%s", "/nonexistent");
 	ASSERT_OK(settings_parse(buffer_slice(&text), &fixture->settings, &err),
 	    &err);
 	buffer_deinit(&text);
