@@ -1,9 +1,13 @@
+# The shared library would load libxml2 and ICU into every call of kvctl. The
+# linker drops the formats other than tar, and so needs none of their libraries.
+# The last flag keeps it from looking for those among libcurl's dependencies.
+LIBARCHIVE := -l:libarchive.a -Wl,--gc-sections -Wl,--allow-shlib-undefined
 $(call library,kvctl,\
     completion.c run.c \
     backup/backup_archive.c backup/backup_bucket.c backup/backup_create.c \
     backup/backup_keys.c backup/backup_options.c backup/backup_report.c \
     backup/backup_source.c backup/backup_tracking.c backup/backup_verbs.c \
-    backup/deletion_log.c \
+    backup/backup_stream.c backup/deletion_log.c \
     backup/bucket/archive_piece.c backup/bucket/archive_spool.c \
     backup/bucket/bucket_archive.c backup/bucket/bucket_catalog.c \
     backup/bucket/bucket_download.c backup/bucket/bucket_index.c \
@@ -23,6 +27,7 @@ $(call library,kvctl,\
     backup/follow/follow_check.c backup/follow/follow_persist.c \
     backup/follow/follow_rivals.c backup/follow/follow_schedule.c \
     backup/follow/follow_verb.c \
+    backup/restore/backup_unpack.c backup/restore/tar_reader.c \
     backup/restore/backup_tar.c backup/restore/history.c \
     backup/restore/list_verbs.c backup/restore/log_verb.c \
     backup/restore/offer_text.c backup/restore/place_bucket.c \
@@ -115,7 +120,7 @@ $(call library,kvctl,\
     common/revision common/engine/move common/protocols/status \
     common/protocols/search common/client/redis frontend/core storaged/archive \
     replicator/bootstrap kvctl/backup/s3,\
-    -lcrypto -ljansson -lnng -l:liblua5.1.a -lm)
+    -lcrypto -ljansson -lnng -l:liblua5.1.a -lm $(LIBARCHIVE))
 $(call unit_tests,kvctl,\
     migrate/digest/test_value_digest \
     migrate/source/test_cluster_layout \
@@ -126,6 +131,7 @@ $(call unit_tests,kvctl,\
     migrate/to_redis/test_change_set migrate/to_redis/test_export_progress)
 $(call unit_tests,kvctl,\
     test_keys test_kvctl \
+    backup/test_backup_stream \
     backup/bucket/test_archive_piece backup/bucket/test_bucket_index \
     backup/bucket/test_piece_chain backup/bucket/test_provenance \
     backup/bucket/test_timeline_state \

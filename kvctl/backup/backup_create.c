@@ -14,7 +14,7 @@
 #include "storaged/backup/backup_copy.h"
 #include "storaged/backup/backup_folder.h"
 #include "storaged/backup/backup_order.h"
-#include "storaged/backup/backup_stream.h"
+#include "kvctl/backup/backup_stream.h"
 
 /* Copies the checkpoint into a draft, which is to have the name. */
 static enum status
@@ -109,20 +109,18 @@ create_as_stream(const struct backup_source *source, const struct pace *pace,
     struct error *err)
 {
 	char name[BACKUP_NAME_BYTES];
-	const struct backup_stream stream = {
+	struct backup_stream stream = {.from = source->checkpoint,
 	    .name = name,
 	    .time_s = source->made_ms / 1000,
 	    .fd = STDOUT_FILENO,
-	};
-	struct backup_copy copy = {.from = source->checkpoint,
-	    .stream = &stream,
 	    .pace = *pace,
 	    .check_table = backup_check_table};
 
 	privacy_protect_output();
 	backup_name(source->made_ms, name);
-	if (backup_check(copy.from, BACKUP_CHECK_MANIFEST, err) != STATUS_OK ||
-	    backup_copy_run(&copy, err) != STATUS_OK)
+	if (backup_check(stream.from, BACKUP_CHECK_MANIFEST, err) !=
+		STATUS_OK ||
+	    backup_stream_run(&stream, err) != STATUS_OK)
 		return error_wrap(err, "the archive is incomplete");
 	return STATUS_OK;
 }

@@ -10,7 +10,6 @@
 #include "common/os/owner.h"
 #include "common/os/path.h"
 #include "common/store/store_files.h"
-#include "storaged/backup/backup_stream.h"
 #include "storaged/backup/table_supply.h"
 
 #define FOLDER_MODE 0750
@@ -60,7 +59,6 @@ link_table(const struct backup_copy *copy, const char *table, const char *name,
 	    path_link(file_system_real(), path, target, &ignored) == STATUS_OK;
 }
 
-/* Where the bytes of a file go; NULL: into the archive. */
 struct target {
 	struct backup_copy *copy;
 	struct file *file;
@@ -71,12 +69,9 @@ on_piece(void *context, uint64_t offset, struct slice bytes, struct error *err)
 {
 	const struct target *to = context;
 
-	if ((to->file != NULL ? file_write_at(to->file, offset, bytes, err)
-			      : backup_stream_write(
-				    to->copy->stream, bytes, err)) != STATUS_OK)
+	if (file_write_at(to->file, offset, bytes, err) != STATUS_OK)
 		return err->code;
-	if (to->file != NULL)
-		file_write_out(to->file, offset, bytes.size);
+	file_write_out(to->file, offset, bytes.size);
 	pace_keep(&to->copy->pace, bytes.size);
 	return STATUS_OK;
 }
@@ -119,19 +114,6 @@ copy_table(struct backup_copy *copy, struct file *from, uint64_t size,
 }
 
 static enum status
-send_file(struct backup_copy *copy, struct file *from, uint64_t size,
-    const char *name, struct error *err)
-{
-	struct target to = {.copy = copy};
-
-	return backup_stream_begin(copy->stream, BACKUP_STREAM_FILE, name, size,
-		   err) == STATUS_OK &&
-		file_pass(from, 0, size, on_piece, &to, err) == STATUS_OK
-	    ? backup_stream_end_file(copy->stream, size, err)
-	    : err->code;
-}
-
-static enum status
 on_file(void *context, const char *name, struct error *err)
 {
 	struct backup_copy *copy = context;
@@ -148,13 +130,7 @@ on_file(void *context, const char *name, struct error *err)
 	status = file_size(from, &size, err);
 	copy->bytes += size;
 	copy->table_count += is_table;
-	if (status == STATUS_OK && copy->stream != NULL) {
-		status = send_file(copy, from, size, name, err);
-		/* Afterwards, so that damage during the read is found too. */
-		if (status == STATUS_OK && is_table &&
-		    copy->check_table != NULL)
-			status = copy->check_table(copy->from, name, err);
-	} else if (status == STATUS_OK) {
+	if (status == STATUS_OK) {
 		target_path(copy, name, target);
 		if (!is_table)
 			status = copy_file(copy, from, size, target, err);
@@ -171,9 +147,6 @@ on_folder(void *context, const char *name, struct error *err)
 	const struct backup_copy *copy = context;
 	char target[PATH_BYTES_MAX];
 
-	if (copy->stream != NULL)
-		return backup_stream_begin(
-		    copy->stream, BACKUP_STREAM_FOLDER, name, 0, err);
 	target_path(copy, name, target);
 	return directory_create(file_system_real(), target, FOLDER_MODE, err) ==
 		STATUS_OK
@@ -187,9 +160,6 @@ on_folder_end(void *context, const char *name, struct error *err)
 	const struct backup_copy *copy = context;
 	char target[PATH_BYTES_MAX];
 
-	if (copy->stream != NULL)
-		return name[0] == '\0' ? backup_stream_end(copy->stream, err)
-				       : STATUS_OK;
 	target_path(copy, name, target);
 	return directory_sync(file_system_real(), target, err);
 }

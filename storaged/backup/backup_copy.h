@@ -14,13 +14,11 @@
 #include "common/base/status.h"
 #include "storaged/backup/pace.h"
 
-struct backup_stream;
 struct table_supply;
 
 struct backup_copy {
 	const char *from;
 	const char *to; /* a folder, empty or to be made */
-	const struct backup_stream *stream; /* or an archive; else NULL */
 	/*
 	 * A copy on the file system of `to`: of its tables those that are the
 	 * same are linked. NULL: there is none.
@@ -28,10 +26,7 @@ struct backup_copy {
 	const char *base;
 	const struct table_supply *supply; /* of `from`, with `to`; or NULL */
 	struct pace pace; /* of what is copied */
-	/*
-	 * Verifies a table that cannot be read back from a copy: one that is
-	 * linked from `base`, or sent to the archive. May be NULL.
-	 */
+	/* Verifies a table before it is linked from `base`. May be NULL. */
 	enum status (*check_table)(
 	    const char *directory, const char *name, struct error *err);
 	/* Filled in. */

@@ -8,11 +8,15 @@
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "storaged/backup/tar_header.h"
-#include "storaged/backup/tar_reader.h"
+#include "kvctl/backup/restore/tar_reader.h"
 #include "tests/fuzz/fuzz.h"
 
 #define PIECE_BYTES 300
+#define BLOCK_BYTES 512
+/* Fields of a header. */
+#define CHECKSUM_OFFSET 148
+#define CHECKSUM_BYTES 8
+#define MAGIC_OFFSET 257
 
 static enum status
 read_piece(
@@ -42,40 +46,42 @@ check_path(const char *path)
 static void
 read_archive(struct slice rest)
 {
-	struct tar_reader reader = {.read = read_piece, .context = &rest};
+	struct tar_reader *reader;
 	struct tar_member member;
 	struct error err;
+	enum status status = tar_reader_open(read_piece, &rest, &reader, &err);
 
-	while (tar_reader_next(&reader, &member, &err) == STATUS_OK &&
+	while (status == STATUS_OK &&
+	    tar_reader_next(reader, &member, &err) == STATUS_OK &&
 	    member.kind != TAR_END) {
 		uint64_t total = 0;
 		struct slice bytes;
-		enum status status;
 
 		check_path(member.path);
 		check_path(member.link);
 		do {
-			status = tar_reader_content(&reader, &bytes, &err);
+			status = tar_reader_content(reader, &bytes, &err);
 			total += bytes.size;
 		} while (bytes.size > 0);
-		if (status != STATUS_OK)
-			break;
-		CHECK(total == member.size_bytes);
+		CHECK(status != STATUS_OK || total == member.size_bytes);
 	}
-	tar_reader_deinit(&reader);
+	tar_reader_close(reader);
 }
 
 /* Mutations would otherwise never get past a checksum. */
 static void
 repair_checksums(uint8_t *data, size_t size)
 {
-	for (; size >= TAR_BLOCK_BYTES; size -= TAR_BLOCK_BYTES) {
-		struct tar_header *header = (struct tar_header *)data;
+	for (; size >= BLOCK_BYTES; size -= BLOCK_BYTES, data += BLOCK_BYTES) {
+		unsigned sum = 0;
 
-		if (header->magic[0] == 'u')
-			snprintf(header->checksum, sizeof(header->checksum),
-			    "%06o", tar_header_checksum(header) & 0777777);
-		data += TAR_BLOCK_BYTES;
+		if (data[MAGIC_OFFSET] != 'u')
+			continue;
+		memset(data + CHECKSUM_OFFSET, ' ', CHECKSUM_BYTES);
+		for (size_t i = 0; i < BLOCK_BYTES; i++)
+			sum += data[i];
+		snprintf((char *)data + CHECKSUM_OFFSET, CHECKSUM_BYTES, "%06o",
+		    sum & 0777777);
 	}
 }
 

@@ -57,6 +57,11 @@ for package; do
 		    'LIBCURL_VERSION_NUM >= 0x075100'
 		;;
 	libexpat1-dev) need_header "expat 2" expat.h ;;
+	libarchive-dev)
+		need_header "libarchive 3.6 or later" archive.h \
+		    'ARCHIVE_VERSION_NUMBER >= 3006000'
+		need_archive "the static library of libarchive" libarchive.a
+		;;
 	libstemmer-dev) need_header "Snowball's libstemmer 2.2" libstemmer.h ;;
 	libutf8proc-dev) need_header "utf8proc 2" utf8proc.h ;;
 	libpcre2-dev)

@@ -18,7 +18,7 @@
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/cli/temporary_file.h"
 #include "storaged/backup/backup_folder.h"
-#include "storaged/backup/backup_unpack.h"
+#include "kvctl/backup/restore/backup_unpack.h"
 
 /* Returns the NAME of "FILE/NAME", and NULL for any other path. */
 static const char *

@@ -1,4 +1,4 @@
-#include "storaged/backup/backup_unpack.h"
+#include "kvctl/backup/restore/backup_unpack.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "common/os/owner.h"
 #include "common/store/store_layout.h"
 #include "storaged/backup/backup_folder.h"
-#include "storaged/backup/tar_reader.h"
+#include "kvctl/backup/restore/tar_reader.h"
 
 #define DIRECTORY_MODE 0750
 
@@ -18,7 +18,7 @@
 
 struct unpacker {
 	struct backup_unpack *options;
-	struct tar_reader reader;
+	struct tar_reader *reader;
 	unsigned backup_count;
 	bool has_index;
 	char backup[PATH_BYTES_MAX]; /* the last one */
@@ -75,7 +75,7 @@ write_content(struct unpacker *unpacker, struct file *file, struct error *err)
 	struct slice bytes;
 
 	for (uint64_t offset = 0;; offset += bytes.size) {
-		if (tar_reader_content(&unpacker->reader, &bytes, err) !=
+		if (tar_reader_content(unpacker->reader, &bytes, err) !=
 		    STATUS_OK)
 			return err->code;
 		if (bytes.size == 0)
@@ -140,21 +140,13 @@ static enum status
 unpack_members(struct unpacker *unpacker, struct error *err)
 {
 	struct tar_member member;
-	uint8_t padding[4096];
-	size_t got = 0;
 
 	do {
-		if (tar_reader_next(&unpacker->reader, &member, err) !=
+		if (tar_reader_next(unpacker->reader, &member, err) !=
 			STATUS_OK ||
 		    unpack_member(unpacker, &member, err) != STATUS_OK)
 			return err->code;
 	} while (member.kind != TAR_END);
-	/* The writer of a pipe would otherwise get SIGPIPE. */
-	do {
-		if (read_input(unpacker->options, padding, sizeof(padding),
-			&got, err) != STATUS_OK)
-			return err->code;
-	} while (got > 0);
 	return STATUS_OK;
 }
 
@@ -162,16 +154,17 @@ enum status
 backup_unpack_run(
     struct backup_unpack *unpack, char out[PATH_BYTES_MAX], struct error *err)
 {
-	struct unpacker unpacker = {.options = unpack,
-	    .reader = {.read = read_input, .context = unpack}};
+	struct unpacker unpacker = {.options = unpack};
 	enum status status;
 
 	if (strlen(unpack->to) >
 	    PATH_BYTES_MAX - TAR_PATH_BYTES_MAX - SPARE_PATH_BYTES)
 		return error_set(err, STATUS_INVALID,
 		    "%.100s...: the path is too long", unpack->to);
-	status = unpack_members(&unpacker, err);
-	tar_reader_deinit(&unpacker.reader);
+	status = tar_reader_open(read_input, unpack, &unpacker.reader, err);
+	if (status == STATUS_OK)
+		status = unpack_members(&unpacker, err);
+	tar_reader_close(unpacker.reader);
 	if (status != STATUS_OK)
 		return status;
 	if (unpacker.backup_count == 0 && !unpacker.has_index)

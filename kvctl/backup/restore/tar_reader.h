@@ -1,20 +1,19 @@
 /*
- * tar_reader - reads the members of a tar archive, one at a time.
+ * tar_reader - reads the members of a tar archive with libarchive.
  *
- * It accepts ustar, and the long names and large sizes of GNU tar and of pax,
- * which bsdtar writes. Paths are normalized, and cannot leave the directory in
- * which the archive is unpacked.
+ * Paths are normalized, and cannot leave the directory in which the archive is
+ * unpacked. TAR_END means that the archive was complete, and that the input was
+ * read to its end.
  *
  * Failure  CORRUPT: the archive is damaged or truncated. INVALID: it is not a
  *          tar archive, or has a member that is unsafe or that no backup has.
  */
-#ifndef STORAGED_BACKUP_TAR_READER_H
-#define STORAGED_BACKUP_TAR_READER_H
+#ifndef KVCTL_BACKUP_RESTORE_TAR_READER_H
+#define KVCTL_BACKUP_RESTORE_TAR_READER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
-#include "common/base/buffer.h"
+#include "common/base/slice.h"
 #include "common/base/status.h"
 
 #define TAR_PATH_BYTES_MAX 400
@@ -34,18 +33,16 @@ struct tar_member {
 	uint64_t size_bytes;
 };
 
-/* Zeroed, except for the first two fields. */
-struct tar_reader {
-	/* Reads up to `size` bytes; *got is 0 only at the end of the input. */
-	enum status (*read)(void *context, uint8_t *bytes, size_t size,
-	    size_t *got, struct error *err);
-	void *context;
-	uint64_t offset;
-	uint64_t content_left; /* of the current member */
-	struct buffer bytes;
-};
+/* Reads up to `size` bytes; *got is 0 only at the end of the input. */
+typedef enum status tar_read_fn(
+    void *context, uint8_t *bytes, size_t size, size_t *got, struct error *err);
 
-void tar_reader_deinit(struct tar_reader *reader);
+struct tar_reader;
+
+/* The caller closes *out whatever the status is. */
+enum status tar_reader_open(tar_read_fn *read, void *context,
+    struct tar_reader **out, struct error *err) MUST_CHECK;
+void tar_reader_close(struct tar_reader *reader);
 
 /* Skips the rest of the previous member. */
 enum status tar_reader_next(struct tar_reader *reader, struct tar_member *out,

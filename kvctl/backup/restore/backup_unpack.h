@@ -7,8 +7,8 @@
  *
  * Failure  As in tar_reader.h. The caller removes what was unpacked.
  */
-#ifndef STORAGED_BACKUP_BACKUP_UNPACK_H
-#define STORAGED_BACKUP_BACKUP_UNPACK_H
+#ifndef KVCTL_BACKUP_RESTORE_BACKUP_UNPACK_H
+#define KVCTL_BACKUP_RESTORE_BACKUP_UNPACK_H
 
 #include <stdbool.h>
 
