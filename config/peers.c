@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
-#include "common/codec/utf16.h"
+#include "common/codec/encoding.h"
 
 #define PART_BYTES_MAX (NODE_NAME_BYTES_MAX + ADDRESS_HOST_BYTES_MAX + 10)
 #define SHOWN_BYTES_MAX 80
@@ -116,8 +116,9 @@ peers_parse_file(struct slice content, const char *self, struct peers *out,
 	struct buffer text = {0};
 	enum status status;
 
-	utf16_append_any(content, &text);
-	status = parse_lines(&text, self, out, err);
+	status = encoding_decode(content, &text, err);
+	if (status == STATUS_OK)
+		status = parse_lines(&text, self, out, err);
 	buffer_deinit(&text);
 	return status;
 }

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "common/base/text.h"
-#include "common/codec/utf16.h"
+#include "common/codec/encoding.h"
 #include "config/place.h"
 #include "config/value.h"
 
@@ -84,22 +84,17 @@ enum status
 source_open(struct source *source, const char *path, struct error *err)
 {
 	size_t size = strlen(path);
-	struct buffer text = {0};
 
 	*source = (struct source){.path = path};
 	if (size > SHOWN_PATH_BYTES_MAX)
 		source->path = path + size - SHOWN_PATH_BYTES_MAX;
-	if (read_file(path, &source->text, err) != STATUS_OK)
+	if (read_file(path, &source->bytes, err) != STATUS_OK)
 		return err->code;
-	if (utf16_is(buffer_slice(&source->text))) {
-		utf16_to_utf8(buffer_slice(&source->text), &text);
-		buffer_deinit(&source->text);
-		source->text = text;
-	}
 	if (!yaml_parser_initialize(&source->parser))
 		return error_set_errno(err, ENOMEM, "read %.100s", path);
 	yaml_parser_set_input_string(&source->parser,
-	    source->text.data + source->text.start, buffer_size(&source->text));
+	    source->bytes.data + source->bytes.start,
+	    buffer_size(&source->bytes));
 	return STATUS_OK;
 }
 
@@ -107,7 +102,22 @@ void
 source_close(struct source *source)
 {
 	yaml_parser_delete(&source->parser);
-	buffer_deinit(&source->text);
+	buffer_deinit(&source->bytes);
+}
+
+/*
+ * The parser decodes the file itself. This decodes its first `size` bytes again
+ * for a message. The result is in `out`, and empty if they are not valid.
+ */
+static struct slice
+decode_start(const struct source *source, size_t size, struct buffer *out)
+{
+	struct error ignored;
+
+	if (encoding_decode(slice_of(buffer_slice(&source->bytes).data, size),
+		out, &ignored) != STATUS_OK)
+		return SLICE_EMPTY;
+	return buffer_slice(out);
 }
 
 /* The line at the front of `text`, cut where it is long, and takes it off. */
@@ -159,10 +169,14 @@ bool
 source_find_unseen(
     const struct source *source, const yaml_mark_t *mark, struct error *err)
 {
-	struct slice rest = buffer_slice(&source->text);
+	struct buffer text = {0};
+	struct slice rest =
+	    decode_start(source, buffer_size(&source->bytes), &text);
 	yaml_mark_t place = {0};
+	bool is_found = false;
 
-	for (; rest.size > 0 && place.line <= mark->line; place.line++) {
+	for (; !is_found && rest.size > 0 && place.line <= mark->line;
+	     place.line++) {
 		char line[LINE_BYTES_MAX];
 		const char *advice;
 		const char *found;
@@ -175,26 +189,25 @@ source_find_unseen(
 			continue;
 		place.column = count_characters(line, (size_t)(found - line));
 		source_refuse(source, &place, err, "found %s", advice);
-		return true;
+		is_found = true;
 	}
-	return false;
+	buffer_deinit(&text);
+	return is_found;
 }
 
 /* Returns the line and column of the byte at `offset`. */
 static yaml_mark_t
 mark_of(const struct source *source, size_t offset)
 {
-	const char *text = (const char *)source->text.data + source->text.start;
+	struct buffer text = {0};
+	struct slice rest = decode_start(source, offset, &text);
+	struct slice line;
 	yaml_mark_t mark = {0};
-	size_t begin = 0;
 
-	for (size_t i = 0; i < offset; i++) {
-		if (text[i] != '\n')
-			continue;
+	while (text_cut(&rest, '\n', &line))
 		mark.line++;
-		begin = i + 1;
-	}
-	mark.column = count_characters(text + begin, offset - begin);
+	mark.column = count_characters((const char *)line.data, line.size);
+	buffer_deinit(&text);
 	return mark;
 }
 

@@ -1,7 +1,7 @@
 /*
  * source - a configuration file as a stream of YAML events.
  *
- * The file may be UTF-8 or UTF-16, with or without a byte-order mark. If it is
+ * The file may be UTF-8, or UTF-16 with a byte-order mark. If it is
  * not valid YAML, the error names causes that are easy to overlook: a tab, a
  * no-break space, another encoding.
  *
@@ -21,7 +21,7 @@
 
 struct source {
 	const char *path; /* borrowed; shortened for messages */
-	struct buffer text; /* UTF-8 */
+	struct buffer bytes;
 	yaml_parser_t parser;
 };
 

@@ -5,6 +5,7 @@
 
 #include "common/base/failure_timeout.h"
 #include "common/base/version.h"
+#include "common/codec/encoding.h"
 #include "common/revision/revision.h"
 #include "config/value.h"
 #include "kvctl/cli/arguments.h"
@@ -88,7 +89,7 @@ note_line_ends(const struct arguments *arguments)
 			    "as lines from Windows files do; it is kept as "
 			    "part of the argument\n",
 			    (int)(size - 1), word);
-		if (strncmp(word, "\ufeff", strlen("\ufeff")) == 0)
+		if (encoding_skip_utf8_mark(slice_of_string(word)).size < size)
 			fprintf(stderr,
 			    "kvctl: note: \"%s\" begins with a byte-order "
 			    "mark, as Windows files do; it is kept as part of "
@@ -167,14 +168,16 @@ operates_on_this_host(const struct kvctl *kvctl)
 
 /*
  * An empty value usually comes from an unset variable. For these options it
- * would select all keys or clients, another node, no login or no TLS.
+ * would select all keys or clients, another node, no login, no TLS or the
+ * locale's encoding.
  */
 static enum exit_code
 check_empty_values(const struct kvctl *kvctl)
 {
 	static const enum option options[] = {OPTION_PREFIX, OPTION_END,
 	    OPTION_CLIENT, OPTION_DATA_DIR, OPTION_USER, OPTION_SECRET_FILE,
-	    OPTION_TLS_AUTHORITY, OPTION_TLS_CERTIFICATE, OPTION_TLS_KEY};
+	    OPTION_TLS_AUTHORITY, OPTION_TLS_CERTIFICATE, OPTION_TLS_KEY,
+	    OPTION_ENCODING};
 	const struct verb *verb = kvctl->verb;
 	/* The first three only print keys. delete has a message of its own. */
 	bool takes_all_keys = verb->run == kvctl_scan ||

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/base/text.h"
-#include "common/codec/utf16.h"
+#include "common/codec/encoding.h"
 
 /* Text that was copied from a web page or a document has the invisible ones. */
 static const char *const blanks[] = {
@@ -80,7 +80,10 @@ secret_line_take(
 	struct slice line;
 	enum status status;
 
-	utf16_append_any(file, &text);
+	if (encoding_decode(file, &text, err) != STATUS_OK) {
+		buffer_forget(&text);
+		return error_wrap(err, "%.200s", path);
+	}
 	status = find_line(path, buffer_slice(&text), &line, err);
 	buffer_append_slice(out, line);
 	buffer_forget(&text);

@@ -11,8 +11,8 @@
 
 /*
  * Appends the only line that is not blank, without byte-order mark and line
- * end, as UTF-8. INVALID if there is none, and then nothing is appended, or if
- * there are several; `path` is for the message.
+ * end, as UTF-8. INVALID if there is none or the file cannot be decoded, and
+ * then nothing is appended, or if there are several; `path` is for the message.
  *
  * Blanks around the secret stay, because a stored password may have them. So a
  * login tries the line as it is, and then secret_line_trim() of it.

@@ -11,8 +11,8 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/codec/checksum.h"
+#include "common/codec/encoding.h"
 #include "common/codec/placeholder.h"
-#include "common/codec/utf16.h"
 #include "common/os/file.h"
 #include "common/os/memory_file.h"
 #include "common/os/read_right.h"
@@ -278,11 +278,17 @@ check_password(
 	enum status status = STATUS_OK;
 
 	if (read_password_file(config, key, &bytes)) {
-		utf16_append_any(buffer_slice(&bytes), &text);
-		status = text_skip_whitespace(buffer_slice(&text)).size == 0
-		    ? error_set(err, STATUS_INVALID,
-			  "%.200s contains no secret", config_text(config, key))
-		    : placeholder_check_password(buffer_slice(&text), err);
+		if (encoding_decode(buffer_slice(&bytes), &text, err) !=
+		    STATUS_OK)
+			status =
+			    error_wrap(err, "%.200s", config_text(config, key));
+		else if (text_skip_whitespace(buffer_slice(&text)).size == 0)
+			status = error_set(err, STATUS_INVALID,
+			    "%.200s contains no secret",
+			    config_text(config, key));
+		else
+			status = placeholder_check_password(
+			    buffer_slice(&text), err);
 	}
 	buffer_forget(&bytes);
 	buffer_forget(&text);

@@ -87,7 +87,7 @@ def builder(release: str) -> str:
             libnng-dev $raft libssl-dev libxxhash-dev libyaml-dev \\
             libzstd-dev libexpat1-dev libstemmer-dev libutf8proc-dev \\
             libpcre2-dev libseccomp-dev lua-bitop-dev libcurl4-openssl-dev \\
-            libarchive-dev ccache
+            libarchive-dev libunistring-dev ccache
         """)
 
 

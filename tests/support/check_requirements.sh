@@ -63,6 +63,10 @@ for package; do
 		need_archive "the static library of libarchive" libarchive.a
 		;;
 	libstemmer-dev) need_header "Snowball's libstemmer 2.2" libstemmer.h ;;
+	libunistring-dev)
+		need_header "libunistring 1.0 or later" unistr.h
+		need_archive "the static library of libunistring" libunistring.a
+		;;
 	libutf8proc-dev) need_header "utf8proc 2" utf8proc.h ;;
 	libpcre2-dev)
 		need_header "PCRE2 10.30 or later" pcre2.h 'PCRE2_MINOR >= 30' \

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/base/mem.h"
-#include "common/codec/utf16.h"
+#include "common/codec/encoding.h"
 #include "common/protocols/resp/resp_inline.h"
 #include "workers/launcher/account.h"
 
@@ -142,6 +142,7 @@ static enum status
 read_text(FILE *file, const char *path, struct buffer *out, struct error *err)
 {
 	struct buffer bytes = {0};
+	enum status status;
 	size_t size;
 
 	do {
@@ -149,7 +150,7 @@ read_text(FILE *file, const char *path, struct buffer *out, struct error *err)
 		    buffer_reserve(&bytes, READ_BYTES), 1, READ_BYTES, file);
 		buffer_commit(&bytes, size);
 	} while (size > 0 && buffer_size(&bytes) <= DIRECTIVE_FILE_BYTES_MAX);
-	utf16_append_any(buffer_slice(&bytes), out);
+	status = encoding_decode(buffer_slice(&bytes), out, err);
 	buffer_forget(&bytes);
 	buffer_append_byte(out, '\0');
 	if (ferror(file))
@@ -159,6 +160,8 @@ read_text(FILE *file, const char *path, struct buffer *out, struct error *err)
 		return error_set(err, STATUS_INVALID,
 		    "%.100s has more than %u bytes", path,
 		    DIRECTIVE_FILE_BYTES_MAX);
+	if (status != STATUS_OK)
+		return error_wrap(err, "%.100s", path);
 	if (strlen((const char *)out->data) + 1 < buffer_size(out))
 		return error_set(err, STATUS_INVALID,
 		    "%.100s contains a NUL byte; save it as UTF-8", path);

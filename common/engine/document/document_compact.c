@@ -8,8 +8,8 @@
 
 #include "common/base/text.h"
 #include "common/codec/checksum.h"
+#include "common/codec/encoding.h"
 #include "common/codec/json_text.h"
-#include "common/codec/utf16.h"
 #include "common/codec/utf8.h"
 #include "common/engine/document/document_names.h"
 #include "common/engine/document/document_number.h"
@@ -384,7 +384,8 @@ describe_fault(
 		line_number++;
 	return error_set(err, STATUS_INVALID,
 	    "invalid JSON: %s at line %zu column %zu",
-	    utf16_is(text) ? "UTF-16 instead of UTF-8" : parser->fault,
+	    encoding_resembles_utf16(text) ? "UTF-16 instead of UTF-8"
+					   : parser->fault,
 	    line_number, line.size + 1);
 }
 
@@ -401,8 +402,7 @@ document_compact(struct slice text, struct buffer *out, struct error *err)
 	struct parser parser;
 	const uint8_t *at;
 
-	/* Editors on Windows begin a file with a byte-order mark. */
-	(void)text_take(&text, "\ufeff");
+	text = encoding_skip_utf8_mark(text);
 	if (text.size == 0)
 		text = slice_of_string("");
 	parser = (struct parser){.run = text.data,

@@ -3,7 +3,7 @@
 #include "common/base/arena.h"
 #include "common/base/text.h"
 #include "common/codec/base64.h"
-#include "common/codec/utf16.h"
+#include "common/codec/encoding.h"
 #include "common/codec/utf8.h"
 #include "common/engine/document/document_scan.h"
 #include "common/engine/types/json/json_token.h"
@@ -26,7 +26,7 @@ static const char escapes[] = "\"\\/bfnrt";
 static bool
 refuse_body(struct decoder *decoder, const char *expected)
 {
-	if (utf16_is(decoder->body))
+	if (encoding_resembles_utf16(decoder->body))
 		return http_problem_set_field(decoder->problem, 400, "body",
 		    "the body is UTF-16 and must be UTF-8");
 	return http_problem_set_field(decoder->problem, 400, "body",
@@ -318,7 +318,7 @@ command_body_decode(struct slice body, bool is_list, command_body_fn *visit,
 {
 	struct decoder decoder = {.skip = skip,
 	    .body = body,
-	    .rest = http_json_unmarked(body),
+	    .rest = encoding_skip_utf8_mark(body),
 	    .problem = problem};
 	bool is_valid = is_list ? decode_list(&decoder, visit, context)
 				: decode_command(&decoder, visit, context);

@@ -3,8 +3,8 @@
 #include "common/base/buffer.h"
 #include "common/base/text.h"
 #include "common/codec/base64.h"
+#include "common/codec/encoding.h"
 #include "common/codec/json_text.h"
-#include "common/codec/utf16.h"
 #include "frontend/http/message/http_ttl.h"
 
 /* Names of members that a message lists. */
@@ -31,13 +31,6 @@ http_json_count_values(struct slice text)
 	return count;
 }
 
-struct slice
-http_json_unmarked(struct slice text)
-{
-	(void)text_take(&text, "\xef\xbb\xbf");
-	return text;
-}
-
 /* What the library does not say of a text that it cannot read. */
 static const char *
 reason_of(struct slice text, enum json_error_code code)
@@ -49,7 +42,7 @@ reason_of(struct slice text, enum json_error_code code)
 		return "; a name may appear only once in an object";
 	if (code == json_error_null_byte_in_key)
 		return "; use hash_b64 for a field name with a zero byte";
-	if (utf16_is(text))
+	if (encoding_resembles_utf16(text))
 		return "; it is UTF-16 and must be UTF-8";
 	if (!json_text_measure(text, &size))
 		return "; it must be UTF-8";
@@ -72,7 +65,7 @@ http_json_load(
 	json_error_t error;
 	json_t *root;
 
-	text = http_json_unmarked(text);
+	text = encoding_skip_utf8_mark(text);
 	if (text.size == 0) {
 		http_problem_set_field(problem, 400, "body",
 		    "the request body is empty; expected a JSON object");

@@ -13,9 +13,6 @@
 #include "common/base/slice.h"
 #include "frontend/http/message/http_problem.h"
 
-/* Without the byte-order mark that some editors put in front. */
-struct slice http_json_unmarked(struct slice text);
-
 /* Returns about how many values and names the text has. */
 size_t http_json_count_values(struct slice text);
 

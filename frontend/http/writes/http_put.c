@@ -3,6 +3,7 @@
 #include <ctype.h>
 
 #include "common/base/text.h"
+#include "common/codec/encoding.h"
 #include "common/codec/json_text.h"
 #include "frontend/http/writes/http_json.h"
 #include "frontend/http/message/http_target.h"
@@ -82,7 +83,7 @@ parse_usual(struct slice body, struct slice *value, struct slice *ttl)
 static bool
 is_document(struct slice body)
 {
-	struct slice text = http_json_unmarked(body);
+	struct slice text = encoding_skip_utf8_mark(body);
 	struct slice name;
 
 	return pass(&text, '{') && take_string(&text, &name) &&

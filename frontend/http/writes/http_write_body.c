@@ -3,6 +3,7 @@
 #include "common/base/array.h"
 #include "common/base/buffer.h"
 #include "common/base/text.h"
+#include "common/codec/encoding.h"
 #include "common/engine/types/json/elements_json.h"
 #include "common/engine/types/json/json_token.h"
 #include "frontend/http/writes/http_json.h"
@@ -110,7 +111,7 @@ http_write_body_load(struct slice text, bool is_batch, size_t values_max,
 	struct cutter cutter = {.body = out, .cuts_max = values_max};
 	struct buffer quoted = {0};
 	struct buffer rest = {0};
-	struct slice parsed = text = http_json_unmarked(text);
+	struct slice parsed = text = encoding_skip_utf8_mark(text);
 
 	*out = (struct http_write_body){0};
 	if (text.size > 0 &&

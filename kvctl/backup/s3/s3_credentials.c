@@ -6,6 +6,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/text.h"
+#include "common/codec/encoding.h"
 #include "common/codec/json_field.h"
 #include "kvctl/backup/s3/s3_text.h"
 
@@ -108,7 +109,7 @@ s3_credentials_decode(struct slice json, enum s3_json_kind kind, uint64_t now_s,
 	enum status status;
 	json_t *root;
 
-	(void)text_take(&json, "\ufeff");
+	json = encoding_skip_utf8_mark(json);
 	/* The parser's own message would quote the text. */
 	root = json_loadb((const char *)json.data, json.size, 0, NULL);
 	if (!json_is_object(root))

@@ -7,7 +7,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/text.h"
-#include "common/codec/utf16.h"
+#include "common/codec/encoding.h"
 #include "common/os/file.h"
 
 #define FILE_BYTES_MAX ((size_t)1 << 20)
@@ -87,8 +87,9 @@ s3_read_text(const char *path, struct buffer *out, struct error *err)
 	enum status status = file_read_whole(
 	    file_system_real(), path, FILE_BYTES_MAX, &bytes, err);
 
-	if (status == STATUS_OK && buffer_size(&bytes) > 0)
-		utf16_append_any(buffer_slice(&bytes), out);
+	if (status == STATUS_OK &&
+	    encoding_decode(buffer_slice(&bytes), out, err) != STATUS_OK)
+		status = error_wrap(err, "%.200s", path);
 	buffer_forget(&bytes);
 	return status;
 }

@@ -397,9 +397,7 @@ measure(struct slice text, size_t *size, struct error *err)
 	return json_text_measure(slice_of(text.data, *size), &ignored)
 	    ? STATUS_OK
 	    : error_set(err, STATUS_INVALID,
-		  "the line is not valid UTF-8: convert the file, for example "
-		  "with iconv -f WINDOWS-1252 -t UTF-8, or write bytes as "
-		  "\"\\xff\"");
+		  "the line" IMPORT_NOT_UTF8 ", or write bytes as \"\\xff\"");
 }
 
 /* As "#TS:1797847205", by which Redis can note the time in its AOF. */

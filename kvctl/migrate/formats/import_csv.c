@@ -330,10 +330,8 @@ read_row(struct import_csv *csv, struct frame_request *out, struct error *err)
 
 	*out = (struct frame_request){.opcode = FRAME_OPCODE_PUT};
 	if (!json_text_measure(buffer_slice(&csv->bytes), &ignored))
-		return error_set(err, STATUS_INVALID,
-		    "the line is not valid UTF-8: save as \"CSV UTF-8\", or "
-		    "convert the file, for example with iconv -f WINDOWS-1252 "
-		    "-t UTF-8");
+		return error_set(
+		    err, STATUS_INVALID, "the line" IMPORT_NOT_UTF8);
 	for (unsigned i = 0; i < csv->count; i++) {
 		struct slice text = csv->fields[i];
 		enum import_field field =

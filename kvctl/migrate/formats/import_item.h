@@ -21,6 +21,11 @@ struct frame_request;
 /* Of an entry in a file, unless it is a collection that is read in parts. */
 #define IMPORT_ENTRY_BYTES_MAX (160u << 20)
 
+/* Follows the subject of a message, such as "the line". */
+#define IMPORT_NOT_UTF8                                                      \
+	" is not valid UTF-8: name the file's encoding, such as --encoding " \
+	"WINDOWS-1252"
+
 /* Readers take what they are done with off the front of `rest`. */
 struct import_text {
 	struct slice rest;

@@ -217,9 +217,8 @@ read_text(struct import_json *json, struct slice token, struct slice *out,
 	*out = document_inside(token);
 	if (!json_text_measure(*out, &ignored))
 		return error_set(err, STATUS_INVALID,
-		    "a string is not valid UTF-8: convert the file, for "
-		    "example with iconv -f WINDOWS-1252 -t UTF-8, or write "
-		    "bytes in key_b64 and value_b64");
+		    "a string" IMPORT_NOT_UTF8
+		    ", or write bytes in key_b64 and value_b64");
 	return memchr(out->data, '\\', out->size) != NULL
 	    ? decode(json, token, out, err)
 	    : STATUS_OK;

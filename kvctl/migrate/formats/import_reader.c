@@ -3,13 +3,16 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <iconv.h>
+#include <inttypes.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/mem.h"
 #include "common/base/text.h"
-#include "common/codec/utf16.h"
+#include "common/codec/encoding.h"
 #include "kvctl/migrate/formats/import_commands.h"
 #include "kvctl/migrate/formats/import_csv.h"
 #include "kvctl/migrate/formats/import_json.h"
@@ -20,16 +23,17 @@
 #define JSON_WHOLE_BYTES_MAX (2u << 20) /* see struct import_json */
 #define JSON_BUFFERED_BYTES_MAX (16u << 20) /* a longer entry is mapped */
 #define BEGINNING_BYTES 16u /* enough to detect the format */
-#define MARK_BYTES 2u /* of the byte-order mark of UTF-16 */
+#define DECODED_BYTES_MIN 64u /* enough for any character */
 
 struct import_reader {
 	int fd;
 	uint64_t read_bytes;
-	/*
-	 * Undecoded UTF-16 input: the byte-order mark, and possibly half a
-	 * character. Empty if the input is UTF-8.
-	 */
-	struct buffer raw;
+	/* From the options or the byte-order mark. NULL: UTF-8, or bytes. */
+	const char *encoding;
+	bool has_mark;
+	iconv_t decoder; /* NULL: the input is not converted */
+	struct buffer raw; /* not yet decoded */
+	bool is_undecodable; /* `raw` begins with an invalid character */
 	struct buffer text; /* not yet consumed by the readers */
 	struct long_line mapped; /* precedes `text` */
 	bool is_begun; /* its beginning was looked at */
@@ -112,6 +116,7 @@ import_reader_open(const char *path,
 	reader = mem_new(sizeof(*reader));
 	reader->fd = fd;
 	reader->form = options->form;
+	reader->encoding = options->encoding;
 	reader->next_line = 1;
 	reader->rdb_options = options->rdb;
 	reader->csv.options = options->csv;
@@ -136,6 +141,8 @@ import_reader_close(struct import_reader *reader)
 	import_commands_deinit(&reader->commands);
 	import_rdb_close(reader->rdb);
 	long_line_unmap(&reader->mapped);
+	if (reader->decoder != NULL)
+		(void)iconv_close(reader->decoder);
 	buffer_deinit(&reader->raw);
 	buffer_deinit(&reader->text);
 	mem_free(reader);
@@ -272,6 +279,39 @@ read_rdb(
 	return STATUS_OK;
 }
 
+/* Moves the text that was read so far to `raw`, unless it is UTF-8. */
+static enum status
+open_decoder(struct import_reader *reader, struct error *err)
+{
+	struct slice bytes = buffer_slice(&reader->text);
+	const char *marked = encoding_remove_mark(&bytes);
+	iconv_t decoder;
+
+	buffer_consume(&reader->text, buffer_size(&reader->text) - bytes.size);
+	reader->has_mark = marked != NULL;
+	if (reader->has_mark)
+		reader->encoding = marked;
+	if (reader->encoding == NULL && encoding_resembles_utf16(bytes))
+		return error_set(err, STATUS_INVALID,
+		    "the file is not UTF-8 text; name its encoding, such as "
+		    "--encoding UTF-16%s",
+		    bytes.data[0] == 0 ? "BE" : "LE");
+	if (reader->encoding == NULL ||
+	    strcasecmp(reader->encoding, "UTF-8") == 0)
+		return STATUS_OK;
+	decoder = iconv_open("UTF-8", reader->encoding);
+	if ((intptr_t)decoder == -1)
+		return error_set(err, STATUS_INVALID,
+		    "this system does not know the encoding \"%.40s\"; iconv "
+		    "-l "
+		    "lists the names",
+		    reader->encoding);
+	reader->decoder = decoder;
+	reader->raw = reader->text;
+	reader->text = (struct buffer){0};
+	return STATUS_OK;
+}
+
 /* Looks at the beginning of the file, which is in the text. */
 static enum status
 begin(struct import_reader *reader, struct error *err)
@@ -284,42 +324,55 @@ begin(struct import_reader *reader, struct error *err)
 			bytes, slice_of(packed[i].magic, packed[i].size)))
 			return error_set(err, STATUS_INVALID, "the file %s",
 			    packed[i].advice);
+	if (rdb_file_is(bytes) && reader->encoding != NULL)
+		return error_set(err, STATUS_INVALID,
+		    "an RDB file is not text; omit --encoding");
 	if (rdb_file_is(bytes)) {
 		reader->rdb =
 		    import_rdb_create(read_rdb, reader, &reader->rdb_options);
 		return STATUS_OK;
 	}
-	if (slice_starts_with(bytes, slice_of_string("\ufeff")))
-		buffer_consume(&reader->text, strlen("\ufeff"));
-	if (!utf16_is(bytes))
-		return STATUS_OK;
-	if (bytes.data[0] == 0 || bytes.data[1] == 0)
-		buffer_append(&reader->raw,
-		    bytes.data[0] == 0 ? "\xfe\xff" : "\xff\xfe", MARK_BYTES);
-	buffer_append_slice(&reader->raw, bytes);
-	buffer_clear(&reader->text, SIZE_MAX);
-	return STATUS_OK;
+	return open_decoder(reader, err);
 }
 
-/* Appends the whole characters of what was read to the text. */
+/* Returns 0 or iconv's errno. An empty `raw` flushes what iconv holds back. */
+static int
+convert(struct import_reader *reader)
+{
+	size_t left = buffer_size(&reader->raw);
+	size_t size = left + DECODED_BYTES_MIN;
+	size_t room = size;
+	char *from =
+	    left > 0 ? (char *)reader->raw.data + reader->raw.start : NULL;
+	char *to = (char *)buffer_reserve(&reader->text, size);
+	int failure =
+	    iconv(reader->decoder, &from, &left, &to, &room) == SIZE_MAX ? errno
+									 : 0;
+
+	buffer_commit(&reader->text, size - room);
+	buffer_consume(&reader->raw, buffer_size(&reader->raw) - left);
+	return failure;
+}
+
+/*
+ * Appends the characters of `raw` to the text. An invalid one is reported only
+ * after the entries before it, so the text does not count as whole.
+ */
 static void
 decode(struct import_reader *reader)
 {
-	struct slice raw = buffer_slice(&reader->raw);
-	bool is_big = raw.data[0] == 0xfe;
-	size_t size = raw.size & ~(size_t)1;
-	size_t rest_size;
+	int failure = 0;
 
-	/* The first half of a pair waits for the second. */
-	if (size > MARK_BYTES && !reader->is_whole &&
-	    (raw.data[size - 1 - is_big] & 0xfc) == 0xd8)
-		size -= 2;
-	utf16_to_utf8(slice_of(raw.data, size), &reader->text);
-	rest_size = raw.size - size;
-	/* The mark says again how the rest is to be read. */
-	memmove(reader->raw.data + reader->raw.start + MARK_BYTES,
-	    raw.data + size, rest_size);
-	reader->raw.end = reader->raw.start + MARK_BYTES + rest_size;
+	while (
+	    buffer_size(&reader->raw) > 0 && (failure == 0 || failure == E2BIG))
+		failure = convert(reader);
+	if (failure == 0 && reader->is_whole)
+		failure = convert(reader);
+	/* EINVAL: the rest of the character may come with the next read. */
+	reader->is_undecodable =
+	    failure != 0 && (failure != EINVAL || reader->is_whole);
+	if (reader->is_undecodable)
+		reader->is_whole = false;
 }
 
 /*
@@ -329,15 +382,21 @@ decode(struct import_reader *reader)
 static enum status
 read_text(struct import_reader *reader, struct error *err)
 {
-	bool is_utf16 = buffer_size(&reader->raw) > 0;
-	struct buffer *in = is_utf16 ? &reader->raw : &reader->text;
+	struct buffer *in =
+	    reader->decoder != NULL ? &reader->raw : &reader->text;
 	size_t size = buffer_size(&reader->text) + READ_BYTES_MIN;
 	/* A long entry is parsed again only when its line or `size` is full. */
 	bool is_long = size > 2 * READ_BYTES_MIN;
 	size_t got = 0;
 
+	if (reader->is_undecodable)
+		return error_set(err, STATUS_INVALID,
+		    "the text is not valid %.40s at byte %" PRIu64 "; %s",
+		    reader->encoding,
+		    reader->read_bytes - buffer_size(&reader->raw),
+		    reader->has_mark ? "the file is damaged or truncated"
+				     : "check --encoding");
 	do {
-
 		if (read_bytes(reader, buffer_reserve(in, size), size, &got,
 			err) != STATUS_OK)
 			return err->code;
@@ -351,7 +410,7 @@ read_text(struct import_reader *reader, struct error *err)
 	    (is_long || buffer_size(in) < BEGINNING_BYTES));
 	if (!reader->is_begun && begin(reader, err) != STATUS_OK)
 		return err->code;
-	if (buffer_size(&reader->raw) > 0)
+	if (reader->decoder != NULL)
 		decode(reader);
 	if (reader->is_whole && reader->rdb == NULL)
 		buffer_append_byte(&reader->text, '\n');
@@ -364,7 +423,7 @@ map_entry(struct import_reader *reader, struct error *err)
 {
 	size_t before = buffer_size(&reader->text);
 
-	if (reader->form != IMPORT_FORM_JSON || buffer_size(&reader->raw) > 0)
+	if (reader->form != IMPORT_FORM_JSON || reader->decoder != NULL)
 		return error_set(
 		    err, STATUS_UNAVAILABLE, "is a closing quote missing?");
 	if (long_line_map(reader->fd, &reader->text, &reader->mapped, err) !=
@@ -430,6 +489,23 @@ read_more(struct import_reader *reader, struct error *err)
 }
 
 static enum import_found
+read_command(struct import_reader *reader, struct import_text *text,
+    struct frame_request *out, struct error *err)
+{
+	/*
+	 * Decoding would change the size of a value, but not its stated length.
+	 * With a mark, a shell has converted a file whose lengths are of UTF-8.
+	 */
+	if (reader->decoder != NULL && !reader->has_mark &&
+	    text->rest.data[0] == '*') {
+		error_set(err, STATUS_INVALID,
+		    "a RESP array contains bytes, not text; omit --encoding");
+		return IMPORT_BROKEN;
+	}
+	return import_commands_next(&reader->commands, text, out, err);
+}
+
+static enum import_found
 read_csv_row(struct import_reader *reader, struct import_text *text,
     struct frame_request *out, struct error *err)
 {
@@ -459,7 +535,7 @@ read_next(struct import_reader *reader, struct import_text *text,
 	case IMPORT_FORM_JSON:
 		return import_json_next(&reader->json, text, out, err);
 	case IMPORT_FORM_COMMANDS:
-		return import_commands_next(&reader->commands, text, out, err);
+		return read_command(reader, text, out, err);
 	default:
 		return read_csv_row(reader, text, out, err);
 	}

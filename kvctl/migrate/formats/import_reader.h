@@ -3,8 +3,8 @@
  * its line number.
  *
  * Unless it is specified, the format is detected from the start of the file.
- * UTF-16 is converted to UTF-8. A compressed file is refused, with the command
- * that unpacks it.
+ * The encoding is that of a byte-order mark, else of the options, else UTF-8.
+ * A compressed file is refused, with the command that unpacks it.
  */
 #ifndef KVCTL_MIGRATE_FORMATS_IMPORT_READER_H
 #define KVCTL_MIGRATE_FORMATS_IMPORT_READER_H
@@ -33,6 +33,7 @@ struct import_reader_options {
 	enum import_form form;
 	struct import_csv_options csv;
 	struct import_rdb_options rdb; /* its time is that of every form */
+	const char *encoding; /* a name for iconv, borrowed; may be NULL */
 };
 
 /* "-" is standard input. */

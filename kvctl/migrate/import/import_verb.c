@@ -26,6 +26,7 @@
 
 static const enum option csv_options[] = {OPTION_COLUMNS, OPTION_KEY_COLUMN,
     OPTION_VALUE_COLUMN, OPTION_AS_HASH, OPTION_COUNT};
+static const enum option text_options[] = {OPTION_ENCODING, OPTION_COUNT};
 
 static enum exit_code
 take_options(const struct arguments *arguments, struct import_options *import)
@@ -44,6 +45,7 @@ take_options(const struct arguments *arguments, struct import_options *import)
 		return kvctl_say(EXIT_MISUSED,
 		    "--format takes " IMPORT_FORM_WORDS ", not %s",
 		    options[OPTION_FORMAT]);
+	import->encoding = options[OPTION_ENCODING];
 	import->csv = (struct import_csv_options){options[OPTION_COLUMNS],
 	    options[OPTION_KEY_COLUMN], options[OPTION_VALUE_COLUMN],
 	    arguments_has(arguments, OPTION_AS_HASH)};
@@ -233,6 +235,7 @@ static enum exit_code
 read_file(struct import_options *options)
 {
 	const char *shard = options->kvctl->arguments->options[OPTION_SHARD];
+	const char *encoding = options->encoding;
 	struct import_counts counts = {0};
 	enum exit_code code;
 
@@ -242,9 +245,11 @@ read_file(struct import_options *options)
 	code = write_file(options, &counts);
 	if (counts.can_resume)
 		import_print("the import is not complete; kvctl import %s "
-			     "--continue%s%s resumes it",
+			     "--continue%s%s%s%s resumes it",
 		    options->path, shard != NULL ? " --shard " : "",
-		    shard != NULL ? shard : "");
+		    shard != NULL ? shard : "",
+		    encoding != NULL ? " --encoding " : "",
+		    encoding != NULL ? encoding : "");
 	return code;
 }
 
@@ -293,7 +298,10 @@ kvctl_import(const struct kvctl *kvctl)
 	is_url = redis_address_is_url(options.path);
 	if ((is_url || import_aof_is(kvctl, options.path) ||
 		import_rdb_detect(options.path)) &&
-	    kvctl_exclude(kvctl, csv_options, "is for a CSV file") != EXIT_DONE)
+	    (kvctl_exclude(kvctl, csv_options, "is for a CSV file") !=
+		    EXIT_DONE ||
+		kvctl_exclude(kvctl, text_options, "is for a text file") !=
+		    EXIT_DONE))
 		return EXIT_MISUSED;
 	if (is_url && !arguments_has(kvctl->arguments, OPTION_SCAN))
 		return kvctl_import_redis(kvctl, options.path);

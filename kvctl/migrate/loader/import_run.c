@@ -655,7 +655,8 @@ run(struct import *import)
 		.has_key = has_key,
 		.context = options,
 		.indexes = &import->indexes.list,
-		.is_keys_only = kvctl_has_key_range(options->kvctl)}};
+		.is_keys_only = kvctl_has_key_range(options->kvctl)},
+	    options->encoding};
 	enum exit_code code = EXIT_DONE;
 	enum status status;
 	struct error err;

@@ -31,6 +31,7 @@ struct import_options {
 	struct target_set *targets;
 	const char *path; /* "-" is standard input */
 	enum import_form form;
+	const char *encoding; /* of a text file without a byte-order mark */
 	struct import_csv_options csv;
 	uint64_t errors_max; /* wrong entries that do not stop the import */
 	bool is_dry_run; /* nothing is written */

@@ -128,7 +128,7 @@ file_is_read_however_it_was_saved(void)
 	    "# Windows\r\ndata_dir: /d\r\nhttp:\r\n  workers: \"4\"\r\n"
 	    "tcp:\t\r\n  addr:\t:90\t\r\nnode_id: caf";
 	static const char *const marks[] = {
-	    "", "\xef\xbb\xbf", "", "\xff\xfe", "", "\xfe\xff"};
+	    "", "\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"};
 
 	for (size_t i = 0; i < SUITE_COUNT(marks); i++) {
 		struct buffer file = {0};
@@ -139,7 +139,7 @@ file_is_read_however_it_was_saved(void)
 		if (i < 2)
 			buffer_printf(&file, "%s\u00e9", text);
 		else
-			append_utf16(&file, text, i > 3);
+			append_utf16(&file, text, i == 3);
 		ASSERT_OK(load_bytes(&config, buffer_slice(&file), &err), &err);
 		CU_ASSERT_STRING_EQUAL(
 		    config_text(&config, CONFIG_DATA_DIR), "/d");
@@ -148,6 +148,31 @@ file_is_read_however_it_was_saved(void)
 		CU_ASSERT_EQUAL(config_number(&config, CONFIG_HTTP_WORKERS), 4);
 		CU_ASSERT_EQUAL(
 		    config_address(&config, CONFIG_TCP_ADDR).port, 90);
+		config_deinit(&config);
+		buffer_deinit(&file);
+	}
+}
+
+static void
+errors_in_utf16_name_their_line(void)
+{
+	static const char *const cases[][3] = {
+	    {"\xff\xfe", "# a\nhttp:\n\tworkers: 4\n#", ":3:1: found a tab"},
+	    {"\xff\xfe", "# a\nnode_id: \a\n#", ":2:10: control characters"},
+	    {"", "node_id: a", ":1:2: control characters"},
+	};
+
+	for (size_t i = 0; i < SUITE_COUNT(cases); i++) {
+		struct buffer file = {0};
+		struct config config;
+		struct error err;
+
+		buffer_append_slice(&file, slice_of_string(cases[i][0]));
+		append_utf16(&file, cases[i][1], false);
+		CU_ASSERT_EQUAL_FATAL(
+		    load_bytes(&config, buffer_slice(&file), &err),
+		    STATUS_INVALID);
+		CU_ASSERT_PTR_NOT_NULL(strstr(err.text, cases[i][2]));
 		config_deinit(&config);
 		buffer_deinit(&file);
 	}
@@ -412,6 +437,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(section_may_be_commented_out),
 	    SUITE_CASE(list_is_what_a_flag_has_with_commas),
 	    SUITE_CASE(file_is_read_however_it_was_saved),
+	    SUITE_CASE(errors_in_utf16_name_their_line),
 	    SUITE_CASE(byte_order_mark_alone_is_an_empty_file),
 	    SUITE_CASE(each_mistake_has_its_place_and_its_remedy),
 	    SUITE_CASE(long_message_keeps_its_file_and_line),

@@ -3,7 +3,7 @@
 #include <strings.h>
 
 #include "common/base/text.h"
-#include "common/codec/utf16.h"
+#include "common/codec/encoding.h"
 
 /* A key in Bech32 (BIP 173): a label, "1", then digits of 5 bits each. */
 #define KEY_DIGITS 52
@@ -97,8 +97,7 @@ parse_lines(struct slice text, struct age_identities *out, struct error *err)
 
 		(void)text_cut_line(&text, &line);
 		/* Files that cat has joined each keep their byte-order mark. */
-		(void)text_take(&line, "\xef\xbb\xbf");
-		line = text_trim(line);
+		line = text_trim(encoding_skip_utf8_mark(line));
 		if (line.size == 0 || line.data[0] == '#')
 			continue;
 		if (out->count == AGE_KEYS_MAX)
@@ -123,8 +122,9 @@ age_key_parse_file(
 	enum status status;
 
 	out->count = 0;
-	utf16_append_any(file, &text);
-	status = parse_lines(buffer_slice(&text), out, err);
+	status = encoding_decode(file, &text, err);
+	if (status == STATUS_OK)
+		status = parse_lines(buffer_slice(&text), out, err);
 	buffer_forget(&text);
 	return status;
 }
