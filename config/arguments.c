@@ -1,5 +1,6 @@
 #include "config/arguments.h"
 
+#include <getopt.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -7,11 +8,6 @@
 #include "common/base/nearest.h"
 #include "common/base/text.h"
 #include "config/config.h"
-
-struct flag {
-	char name[SCHEMA_NAME_BYTES_MAX];
-	const char *value; /* behind '='; NULL without */
-};
 
 static const struct {
 	const char *name;
@@ -26,35 +22,32 @@ static const struct {
     {"help", ARGUMENTS_HELP, "print this help, and exit"},
 };
 
-/* Splits "-name=value"; false if `argument` is no flag. */
-static bool
-split_flag(const char *argument, struct flag *flag)
-{
-	const char *name = argument;
-	size_t size;
+#define ACTION_COUNT (sizeof(actions) / sizeof(actions[0]))
+/* With -config, -h and the terminator. */
+#define FLAGS_MAX (CONFIG_KEY_COUNT + ACTION_COUNT + 3)
 
-	if (*name != '-' || strcmp(argument, "-") == 0 ||
-	    strcmp(argument, "--") == 0)
-		return false;
-	name += name[1] == '-' ? 2 : 1;
-	size = strcspn(name, "=");
-	flag->value = name[size] == '=' ? name + size + 1 : NULL;
-	snprintf(flag->name, sizeof(flag->name), "%.*s", (int)size, name);
-	return true;
-}
+/* What getopt returns for a flag. A key or an action is added to its base. */
+enum {
+	FLAG_CONFIG = 256,
+	FLAG_KEY,
+	FLAG_ACTION = FLAG_KEY + CONFIG_KEY_COUNT
+};
 
-static bool
-find_action(const char *name, enum arguments_action *out)
+static void
+list_flags(struct option out[FLAGS_MAX])
 {
-	if (strcmp(name, "h") == 0)
-		name = "help";
-	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++) {
-		if (strcmp(actions[i].name, name) == 0) {
-			*out = actions[i].action;
-			return true;
-		}
-	}
-	return false;
+	*out++ =
+	    (struct option){"config", required_argument, NULL, FLAG_CONFIG};
+	*out++ = (struct option){
+	    "h", no_argument, NULL, FLAG_ACTION + ARGUMENTS_HELP};
+	for (size_t i = 0; i < ACTION_COUNT; i++)
+		*out++ = (struct option){actions[i].name, no_argument, NULL,
+		    FLAG_ACTION + (int)actions[i].action};
+	for (enum config_key key = 0; key < CONFIG_KEY_COUNT; key++)
+		if (schema_key(key)->flag[0] != '\0')
+			*out++ = (struct option){schema_key(key)->flag,
+			    required_argument, NULL, FLAG_KEY + (int)key};
+	*out = (struct option){0};
 }
 
 static enum status
@@ -66,7 +59,7 @@ unknown_flag(const char *name, struct error *err)
 		if (schema_key(key)->flag[0] != '\0')
 			nearest_offer(&nearest, schema_key(key)->flag);
 	nearest_offer(&nearest, "config");
-	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
+	for (size_t i = 0; i < ACTION_COUNT; i++)
 		nearest_offer(&nearest, actions[i].name);
 	if (nearest.best != NULL)
 		return error_set(err, STATUS_INVALID,
@@ -97,36 +90,37 @@ enum status
 arguments_parse(struct config *config, int argc, char **argv,
     struct arguments *out, struct error *err)
 {
-	*out = (struct arguments){.action = ARGUMENTS_RUN};
-	for (int i = 1; i < argc; i++) {
-		char place[SCHEMA_NAME_BYTES_MAX + 1];
-		struct flag flag;
-		enum config_key key;
-		bool is_config;
+	struct option flags[FLAGS_MAX];
 
-		if (!split_flag(argv[i], &flag))
-			return unexpected_argument(argv[i], err);
-		if (find_action(flag.name, &out->action)) {
-			if (flag.value == NULL)
-				continue;
+	*out = (struct arguments){.action = ARGUMENTS_RUN};
+	list_flags(flags);
+	optind = 0;
+	for (int at = 1; at < argc; at = optind) {
+		char place[SCHEMA_NAME_BYTES_MAX + 1];
+		int index = 0;
+		int found = getopt_long_only(argc, argv, "+:", flags, &index);
+		const char *text = argv[at] + (strncmp(argv[at], "--", 2) == 0);
+
+		if (found == -1)
+			return unexpected_argument(argv[at], err);
+		snprintf(place, sizeof(place), "%.*s", (int)strcspn(text, "="),
+		    text);
+		if (found == ':')
 			return error_set(err, STATUS_INVALID,
-			    "-%s: this flag takes no value", flag.name);
-		}
-		is_config = strcmp(flag.name, "config") == 0;
-		if (!is_config && !schema_find_flag(flag.name, &key))
-			return unknown_flag(flag.name, err);
-		if (flag.value == NULL)
-			flag.value = argv[++i];
-		if (flag.value == NULL)
+			    "%s: its value is missing", place);
+		if (found == '?' && optopt >= FLAG_ACTION)
 			return error_set(err, STATUS_INVALID,
-			    "-%s: its value is missing", flag.name);
-		if (is_config) {
-			out->config_path = flag.value;
-			continue;
-		}
-		snprintf(place, sizeof(place), "-%s", flag.name);
-		if (config_set(config, key, flag.value, CONFIG_FROM_FLAG, place,
-			err) != STATUS_OK)
+			    "%s: this flag takes no value", place);
+		/* A new flag could change the meaning of an abbreviation. */
+		if (found == '?' || strcmp(flags[index].name, place + 1) != 0)
+			return unknown_flag(place + 1, err);
+		if (found == FLAG_CONFIG)
+			out->config_path = optarg;
+		else if (found >= FLAG_ACTION)
+			out->action =
+			    (enum arguments_action)(found - FLAG_ACTION);
+		else if (config_set(config, (enum config_key)(found - FLAG_KEY),
+			     optarg, CONFIG_FROM_FLAG, place, err) != STATUS_OK)
 			return err->code;
 	}
 	return STATUS_OK;
@@ -175,7 +169,7 @@ arguments_help(struct buffer *out)
 		    !text_is_any(
 			slice_of_string(schema_key(key)->flag), main_flags))
 			append_flag(out, key);
-	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
+	for (size_t i = 0; i < ACTION_COUNT; i++)
 		buffer_printf(
 		    out, "  -%-17s %s\n", actions[i].name, actions[i].help);
 	buffer_printf(out,

@@ -1,6 +1,7 @@
 /*
  * arguments - the command line of bin/server, in the manner of Go's flags:
  * "-flag value", "-flag=value", one dash or two, the last of several counts.
+ * getopt_long_only() parses them, but abbreviations are refused.
  *
  * Failure  STATUS_INVALID: an unknown flag (with the nearest valid one), a
  *          missing value, a value that does not parse, a word that is no flag.

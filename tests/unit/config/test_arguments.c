@@ -81,6 +81,12 @@ each_wrong_argument_has_its_remedy(void)
 		"unknown flag -http-adr; did you mean -http-addr?"},
 	    {{"-chek-config"},
 		"unknown flag -chek-config; did you mean -check-config?"},
+	    {{"-data-di", "x"},
+		"unknown flag -data-di; did you mean -data-dir?"},
+	    {{"--versio"}, "unknown flag -versio; did you mean -version?"},
+	    {{"-max-mem-size", "-help"},
+		"-max-mem-size: \"-help\" does not begin with a number; write "
+		"a size like 512KiB, 10MB or 1.5GiB"},
 	    {{"-x"}, "unknown flag -x; -help lists them"},
 	    {{"start"},
 		"unexpected argument \"start\"; flags begin with a "
