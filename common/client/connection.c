@@ -58,8 +58,8 @@ wait_for(int fd, short events, uint64_t deadline_ns)
 
 /* Connects to the first address that answers; *fd stays -1 with errno. */
 static enum status
-connect_to_host(
-    const char *endpoint, uint64_t deadline_ns, int *fd, struct error *err)
+connect_to_host(const char *endpoint, unsigned first, uint64_t deadline_ns,
+    int *fd, struct error *err)
 {
 	struct addrinfo hints = {
 	    .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
@@ -79,7 +79,7 @@ connect_to_host(
 		    "endpoint %s: %s", endpoint,
 		    failed == EAI_SERVICE ? "the port is not a number"
 					  : gai_strerror(failed));
-	*fd = dial(addresses, deadline_ns);
+	*fd = dial(addresses, first, deadline_ns);
 	failed = errno;
 	freeaddrinfo(addresses);
 	errno = failed;
@@ -99,7 +99,7 @@ connect_to_path(
 		return error_set(err, STATUS_INVALID,
 		    "%.200s: too long for a UNIX socket", path);
 	memcpy(address.sun_path, path, strlen(path) + 1);
-	*fd = dial(&at, deadline_ns);
+	*fd = dial(&at, 0, deadline_ns);
 	return STATUS_OK;
 }
 
@@ -129,13 +129,13 @@ connection_start_tls(struct connection *connection, const char *endpoint,
 }
 
 enum status
-connection_open_plain(const char *endpoint, uint64_t deadline_ns,
-    struct connection **out, struct error *err)
+connection_open_plain(const char *endpoint, unsigned first_address,
+    uint64_t deadline_ns, struct connection **out, struct error *err)
 {
 	int fd = -1;
 	enum status status = endpoint[0] == '/'
 	    ? connect_to_path(endpoint, deadline_ns, &fd, err)
-	    : connect_to_host(endpoint, deadline_ns, &fd, err);
+	    : connect_to_host(endpoint, first_address, deadline_ns, &fd, err);
 
 	*out = NULL;
 	if (status != STATUS_OK)
@@ -155,7 +155,7 @@ connection_open(const char *endpoint, const struct tls_files *tls,
 {
 	uint64_t deadline_ns = moment_ns_after(timeout_ms);
 	enum status status =
-	    connection_open_plain(endpoint, deadline_ns, out, err);
+	    connection_open_plain(endpoint, 0, deadline_ns, out, err);
 
 	if (status != STATUS_OK || tls == NULL || endpoint[0] == '/')
 		return status;

@@ -27,11 +27,13 @@ enum status connection_open(const char *endpoint, const struct tls_files *tls,
     uint64_t timeout_ms, struct connection **out, struct error *err) MUST_CHECK;
 
 /*
- * The two steps of connection_open(). The server's certificate must be for the
- * host of `endpoint`.
+ * The two steps of connection_open(), for a caller that asks a proxy for a
+ * tunnel between them. `first_address` is as in dial(). The server's
+ * certificate must be for the host of `endpoint`.
  */
-enum status connection_open_plain(const char *endpoint, uint64_t deadline_ns,
-    struct connection **out, struct error *err) MUST_CHECK;
+enum status connection_open_plain(const char *endpoint, unsigned first_address,
+    uint64_t deadline_ns, struct connection **out,
+    struct error *err) MUST_CHECK;
 enum status connection_start_tls(struct connection *connection,
     const char *endpoint, const struct tls_files *files, uint64_t deadline_ns,
     struct error *err) MUST_CHECK;

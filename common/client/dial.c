@@ -73,7 +73,7 @@ await_winner(struct race *race, uint64_t end_ns)
 }
 
 int
-dial(const struct addrinfo *addresses, uint64_t deadline_ns)
+dial(const struct addrinfo *addresses, unsigned first, uint64_t deadline_ns)
 {
 	const struct addrinfo *order[ADDRESSES_MAX];
 	struct race race = {.error = EHOSTUNREACH};
@@ -91,7 +91,8 @@ dial(const struct addrinfo *addresses, uint64_t deadline_ns)
 		bool is_late = now_ns >= deadline_ns;
 
 		if (started < count && (is_late || now_ns >= race.next_ns))
-			start_address(&race, order[started++]);
+			start_address(
+			    &race, order[(first + started++) % count]);
 		if (race.pending_count == 0)
 			continue;
 		fd = await_winner(&race,

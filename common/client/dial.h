@@ -14,9 +14,10 @@
 struct addrinfo;
 
 /*
- * Returns a non-blocking socket, or -1 and errno. The deadline is on the
- * monotonic clock.
+ * Starts with address number `first`, modulo their count. Returns a
+ * non-blocking socket, or -1 and errno. The deadline is on the monotonic clock.
  */
-int dial(const struct addrinfo *addresses, uint64_t deadline_ns);
+int
+dial(const struct addrinfo *addresses, unsigned first, uint64_t deadline_ns);
 
 #endif

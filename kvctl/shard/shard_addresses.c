@@ -312,7 +312,7 @@ accepts_connections(const char *address)
 	if (!host_split(address, host, sizeof(host), &port) ||
 	    host_find(host, port, &hints, &found) != 0)
 		return false;
-	fd = dial(found, moment_ns_after(DIAL_TIMEOUT_MS));
+	fd = dial(found, 0, moment_ns_after(DIAL_TIMEOUT_MS));
 	freeaddrinfo(found);
 	if (fd >= 0)
 		close(fd);

@@ -117,7 +117,7 @@ is_at(const json_t *member, const char *address, uint64_t timeout_ms)
 
 	if (address[0] == '\0' ||
 	    connection_open_plain(
-		address, deadline_ns, &connection, &ignored) != STATUS_OK)
+		address, 0, deadline_ns, &connection, &ignored) != STATUS_OK)
 		return false;
 	envelope_encode(ping, &envelope, SLICE_EMPTY);
 	buffer_append(&output, ping, sizeof(ping));

@@ -80,11 +80,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	    STATUS_OK) {
 		check_header_value(location.server.host);
 		check_header_value(location.region);
-		(void)s3_route_is_listed(&location.server, words[3]);
-		if (s3_route_set_proxy(&location.server, words[4], &err) ==
+		(void)s3_server_is_listed(&location.server, words[3]);
+		if (s3_server_set_proxy(&location.server, words[4], &err) ==
 		    STATUS_OK) {
 			check_header_value(location.server.proxy);
-			s3_route_redact(&location.server, words[0]);
+			check_header_value(location.server.proxy_login);
 		}
 	}
 	return 0;

@@ -86,7 +86,7 @@ def builder(release: str) -> str:
             libhttp-parser-dev libjansson-dev liblua5.1-0-dev liblz4-dev \\
             libnng-dev $raft libssl-dev libxxhash-dev libyaml-dev \\
             libzstd-dev libexpat1-dev libstemmer-dev libutf8proc-dev \\
-            libpcre2-dev libseccomp-dev lua-bitop-dev libcurl4-openssl-dev \\
+            libpcre2-dev libseccomp-dev lua-bitop-dev \\
             libarchive-dev libunistring-dev ccache
         """)
 

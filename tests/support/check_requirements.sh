@@ -52,10 +52,6 @@ for package; do
 		need_header "http-parser 2.9" http_parser.h \
 		    'HTTP_PARSER_VERSION_MINOR >= 9'
 		;;
-	libcurl4-openssl-dev)
-		need_header "libcurl 7.81 or later" curl/curl.h \
-		    'LIBCURL_VERSION_NUM >= 0x075100'
-		;;
 	libexpat1-dev) need_header "expat 2" expat.h ;;
 	libarchive-dev)
 		need_header "libarchive 3.6 or later" archive.h \

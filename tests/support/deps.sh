@@ -7,7 +7,7 @@ set -eu
 libraries='libc6-dev libevent-dev libyaml-dev libnng-dev libhttp-parser-dev
     libjansson-dev libxxhash-dev liblz4-dev libzstd-dev libssl-dev libraft-dev
     libstemmer-dev libutf8proc-dev libpcre2-dev libseccomp-dev
-    liblua5.1-0-dev lua-bitop-dev libexpat1-dev libcurl4-openssl-dev
+    liblua5.1-0-dev lua-bitop-dev libexpat1-dev
     libarchive-dev libunistring-dev'
 build="gcc make $libraries"
 # The README's transcript uses these.

@@ -149,7 +149,7 @@ shard_peer_connect(struct shard_peer *peer, const struct settings *settings,
 	enum shard_problem problem = SHARD_REACHED;
 	struct connection *connection;
 
-	if (connection_open_plain(address, deadline_ns, &connection, err) !=
+	if (connection_open_plain(address, 0, deadline_ns, &connection, err) !=
 	    STATUS_OK)
 		return SHARD_UNREACHABLE;
 	if (settings_is(settings, CONFIG_SHARDS_TLS, "yes"))

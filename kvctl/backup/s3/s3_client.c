@@ -51,7 +51,7 @@ s3_client_open(const char *url, uint64_t timeout_ms, struct s3_client **out,
 	s3_expand_path(s3_trimmed_variable("AWS_CA_BUNDLE"), client->ca_file);
 	client->channel = (struct s3_channel){.settings = settings,
 	    .provider = s3_provider_create(&settings),
-	    .http = {
+	    .link = {
 		.ca_file = client->ca_file[0] != '\0' ? client->ca_file : NULL,
 		.timeout_ms = timeout_ms}};
 	snprintf(client->url, sizeof(client->url), S3_SCHEME "%s/%s",
@@ -101,7 +101,7 @@ s3_client_close(struct s3_client *client)
 {
 	if (client == NULL)
 		return;
-	s3_http_disconnect(&client->channel.http);
+	s3_link_disconnect(&client->channel.link);
 	if (!client->is_directory)
 		s3_provider_close(client->channel.provider);
 	s3_encryption_close(client->encryption);
@@ -144,9 +144,9 @@ s3_client_limit_retries(struct s3_client *client)
 struct s3_observer
 s3_client_observe(struct s3_client *client, struct s3_observer observer)
 {
-	struct s3_observer previous = client->channel.http.observer;
+	struct s3_observer previous = client->channel.link.observer;
 
-	client->channel.http.observer = observer;
+	client->channel.link.observer = observer;
 	return previous;
 }
 
@@ -168,7 +168,7 @@ request_object(struct s3_client *client, const char *key,
 		status = s3_request_run(&client->channel, request, err);
 	else if (request->sink != NULL)
 		status = s3_directory_get(client->url, key,
-		    &client->channel.http, request->sink, err);
+		    &client->channel.link, request->sink, err);
 	else
 		status = error_set(err, STATUS_INVALID,
 		    "a downloaded bucket is read-only; use its s3:// URL");
@@ -320,7 +320,7 @@ s3_list_range(struct s3_client *client, const char *prefix,
 
 	*out = (struct s3_listing){0};
 	if (client->is_directory)
-		return s3_http_observe(&client->channel.http, 0, err) ==
+		return s3_link_observe(&client->channel.link, 0, err) ==
 			STATUS_OK
 		    ? s3_directory_list(client->url, prefix, range, out, err)
 		    : err->code;
@@ -401,7 +401,7 @@ enum status
 s3_parallel(struct s3_client *client, size_t count, s3_job *job, void *context,
     struct error *err)
 {
-	struct pool pool = {.observer = client->channel.http.observer,
+	struct pool pool = {.observer = client->channel.link.observer,
 	    .job = job,
 	    .context = context,
 	    .count = count,
@@ -410,13 +410,13 @@ s3_parallel(struct s3_client *client, size_t count, s3_job *job, void *context,
 	size_t started = 1;
 
 	for (size_t i = 0; i < S3_CONNECTIONS; i++) {
-		struct s3_http *http = &workers[i].client.channel.http;
+		struct s3_link *link = &workers[i].client.channel.link;
 
 		workers[i] =
 		    (struct pool_worker){.pool = &pool, .client = *client};
-		http->observer = (struct s3_observer){on_pool_bytes, &pool};
+		link->observer = (struct s3_observer){on_pool_bytes, &pool};
 		if (i > 0)
-			http->multi = NULL;
+			link->connection = NULL;
 	}
 	/* The caller is the first worker, so threads are optional. */
 	while (started < u64_min(count, S3_CONNECTIONS) &&
@@ -425,10 +425,10 @@ s3_parallel(struct s3_client *client, size_t count, s3_job *job, void *context,
 		started++;
 	(void)run_jobs(&workers[0]);
 	client->channel = workers[0].client.channel;
-	client->channel.http.observer = pool.observer;
+	client->channel.link.observer = pool.observer;
 	for (size_t i = 1; i < started; i++) {
 		pthread_join(workers[i].thread, NULL);
-		s3_http_disconnect(&workers[i].client.channel.http);
+		s3_link_disconnect(&workers[i].client.channel.link);
 	}
 	return atomic_load(&pool.has_failed) ? err->code : STATUS_OK;
 }

@@ -25,7 +25,7 @@ stat_entry(const char *directory, const char *name, char path[PATH_BYTES_MAX],
 }
 
 struct delivery {
-	const struct s3_http *http;
+	const struct s3_link *link;
 	struct s3_sink *sink;
 };
 
@@ -37,21 +37,21 @@ deliver_piece(
 
 	if (s3_sink_write(delivery->sink, bytes, err) != STATUS_OK)
 		return err->code;
-	return s3_http_observe(
-	    delivery->http, delivery->sink->file != NULL ? bytes.size : 0, err);
+	return s3_link_observe(
+	    delivery->link, delivery->sink->file != NULL ? bytes.size : 0, err);
 }
 
 enum status
-s3_directory_get(const char *root, const char *key, const struct s3_http *http,
+s3_directory_get(const char *root, const char *key, const struct s3_link *link,
     struct s3_sink *sink, struct error *err)
 {
-	struct delivery delivery = {http, sink};
+	struct delivery delivery = {link, sink};
 	char path[PATH_BYTES_MAX];
 	enum status status;
 	struct file *file;
 	struct stat info;
 
-	if (s3_http_observe(http, 0, err) != STATUS_OK ||
+	if (s3_link_observe(link, 0, err) != STATUS_OK ||
 	    stat_entry(root, key, path, &info, err) != STATUS_OK)
 		return err->code;
 	if (!S_ISREG(info.st_mode))

@@ -11,12 +11,12 @@
 #define KVCTL_BACKUP_S3_S3_DIRECTORY_H
 
 #include "kvctl/backup/s3/s3_client.h"
-#include "kvctl/backup/s3/s3_http.h"
+#include "kvctl/backup/s3/s3_link.h"
 #include "kvctl/backup/s3/s3_sink.h"
 
-/* As s3_get_stored(). Uses only the observer of `http`. */
+/* As s3_get_stored(). Uses only the observer of the link. */
 enum status
-s3_directory_get(const char *root, const char *key, const struct s3_http *http,
+s3_directory_get(const char *root, const char *key, const struct s3_link *link,
     struct s3_sink *sink, struct error *err) MUST_CHECK;
 
 /* As s3_list_range(). A directory that does not exist has no objects. */

@@ -25,8 +25,8 @@
 
 /* The requests to one service. */
 struct call {
-	const struct s3_http *http;
-	struct s3_route server;
+	const struct s3_link *link;
+	struct s3_server server;
 	struct buffer path; /* of the service's URL, from its first slash */
 	struct buffer secret; /* the token that the service is sent */
 	const struct s3_credentials *keys; /* that sign; NULL: none */
@@ -41,7 +41,7 @@ set_url(
 {
 	struct slice path;
 
-	if (!s3_route_parse(slice_of_string(url), &call->server, &path) ||
+	if (!s3_server_parse(slice_of_string(url), &call->server, &path) ||
 	    !s3_is_token(path))
 		return error_set(err, STATUS_INVALID,
 		    "invalid %s: use http://HOST[:PORT] or "
@@ -60,6 +60,7 @@ finish_call(struct call *call, enum status status)
 	buffer_forget(&call->headers);
 	buffer_forget(&call->body);
 	buffer_forget(&call->response.body);
+	s3_response_deinit(&call->response);
 	return status;
 }
 
@@ -113,19 +114,19 @@ explain_refusal(const struct call *call, struct error *err)
 	char text[sizeof(body.code) + sizeof(body.message) + 2];
 
 	s3_error_decode(buffer_slice(&call->response.body), &body);
-	if (code == S3_HTTP_TOO_MANY_REQUESTS ||
-	    code == S3_HTTP_SERVICE_UNAVAILABLE ||
+	if (code == HTTP_STATUS_TOO_MANY_REQUESTS ||
+	    code == HTTP_STATUS_SERVICE_UNAVAILABLE ||
 	    strstr(body.code, "Throttl") != NULL)
 		status = STATUS_BUSY;
 	/* STS also rejects a valid token while it lacks the issuer's keys. */
-	else if (code >= 500 || code == S3_HTTP_REQUEST_TIMEOUT ||
+	else if (code >= 500 || code == HTTP_STATUS_REQUEST_TIMEOUT ||
 	    strcmp(body.code, "IDPCommunicationError") == 0 ||
 	    strcmp(body.code, "InvalidIdentityToken") == 0)
 		status = STATUS_UNAVAILABLE;
 	snprintf(text, sizeof(text), "%s%s%s", body.code,
 	    body.code[0] != '\0' ? ": " : "", body.message);
 	s3_redact(text, buffer_slice(&call->secret));
-	s3_route_redact(&call->server, text);
+	s3_redact(text, slice_of_string(call->server.proxy_login));
 	if (call->keys != NULL)
 		s3_credentials_redact(call->keys, text);
 	/* On ECS, the path is enough to get the credentials. */
@@ -136,50 +137,49 @@ explain_refusal(const struct call *call, struct error *err)
 	    code, text[0] != '\0' ? " " : "", text);
 }
 
-/*
- * Sends the call's headers and body on a connection of their own. Consumes them
- * and the target.
- */
+/* Sends the request's head and the call's body, and consumes both. */
 static enum status
-fetch_response(struct call *call, const char *method, struct buffer *target,
-    struct error *err)
+fetch_response(struct call *call, struct buffer *request, struct error *err)
 {
-	struct slice body = buffer_slice(&call->body);
-	const struct s3_payload payload = {
-	    .bytes = body.data, .size = body.size};
-	const struct s3_http_request request = {.server = &call->server,
-	    .method = method,
-	    .target = buffer_slice(target),
-	    .headers = buffer_slice(&call->headers),
-	    .payload = strcmp(method, "GET") != 0 ? &payload : NULL};
-	struct s3_http http = *call->http;
 	enum status status;
 
-	http.multi = NULL;
-	buffer_forget(&call->response.body);
-	status = s3_http_send(&http, &request, &call->response, err);
-	s3_http_disconnect(&http);
-	buffer_forget(target);
-	buffer_forget(&call->headers);
+	buffer_append_slice(request, buffer_slice(&call->body));
+	s3_response_deinit(&call->response);
+	s3_response_init(&call->response);
+	status = s3_link_fetch(
+	    call->link, &call->server, request, &call->response, err);
+	buffer_forget(request);
 	buffer_forget(&call->body);
 	return status != STATUS_OK || s3_response_is_success(&call->response)
 	    ? status
 	    : explain_refusal(call, err);
 }
 
-/* `suffix` follows the service's path. */
+/* Consumes the call's headers and body. `suffix` follows the service's path. */
 static enum status
 send_request(struct call *call, const char *method, const char *suffix,
     struct error *err)
 {
 	struct slice path = buffer_slice(&call->path);
 	struct buffer target = {0};
+	struct buffer request = {0};
 
 	buffer_append_slice(&target, path);
 	buffer_printf(&target, "%s%s",
 	    suffix[0] != '\0' && path.data[path.size - 1] != '/' ? "/" : "",
 	    suffix);
-	return fetch_response(call, method, &target, err);
+	s3_server_start_request(
+	    &call->server, method, buffer_slice(&target), &request);
+	buffer_printf(&request, "host: %s\r\naccept-encoding: identity\r\n",
+	    call->server.host);
+	if (strcmp(method, "GET") != 0)
+		buffer_printf(&request, "content-length: %zu\r\n",
+		    buffer_size(&call->body));
+	buffer_append_slice(&request, buffer_slice(&call->headers));
+	buffer_printf(&request, "\r\n");
+	buffer_forget(&target);
+	buffer_forget(&call->headers);
+	return fetch_response(call, &request, err);
 }
 
 /* The service's own clock is the one that its expiry times refer to. */
@@ -228,7 +228,7 @@ start_sts_call(struct call *call, const char *action,
 	    role->session.size > 0 ? role->session : slice_of_string("kvctl"));
 	if (set_url(call, role->sts.url, role->sts.setting, err) != STATUS_OK)
 		return err->code;
-	return s3_route_choose_proxy(&call->server, err);
+	return s3_server_choose_proxy(&call->server, err);
 }
 
 static enum status
@@ -243,9 +243,9 @@ finish_sts_call(struct call *call, enum status status,
 
 enum status
 s3_issuers_web_identity(const struct s3_role *role, struct slice token_file,
-    const struct s3_http *http, struct s3_credentials *out, struct error *err)
+    const struct s3_link *link, struct s3_credentials *out, struct error *err)
 {
-	struct call call = {.http = http};
+	struct call call = {.link = link};
 
 	if (start_sts_call(&call, "AssumeRoleWithWebIdentity", role, err) !=
 		STATUS_OK ||
@@ -272,21 +272,21 @@ send_signed_form(struct call *call, const char *region, struct error *err)
 	    .region = region,
 	    .service = "sts",
 	    .time_s = clock_wall_ms(&clock_system) / 1000};
-	struct buffer target = {0};
+	struct buffer request = {0};
 
 	text_copy(path, sizeof(path), buffer_slice(&call->path));
 	snprintf(length, sizeof(length), "%zu", buffer_size(&call->body));
 	s3_sha256_of_bytes(buffer_slice(&call->body), sha256);
-	s3_sign(&head, call->keys, &target, &call->headers);
-	return fetch_response(call, head.method, &target, err);
+	s3_sign(&head, call->keys, &request);
+	return fetch_response(call, &request, err);
 }
 
 enum status
 s3_issuers_assume_role(const struct s3_role *role,
-    const struct s3_credentials *keys, const struct s3_http *http,
+    const struct s3_credentials *keys, const struct s3_link *link,
     struct s3_credentials *out, struct error *err)
 {
-	struct call call = {.http = http, .keys = keys};
+	struct call call = {.link = link, .keys = keys};
 
 	if (start_sts_call(&call, "AssumeRole", role, err) != STATUS_OK)
 		return finish_call(&call, err->code);
@@ -297,9 +297,9 @@ s3_issuers_assume_role(const struct s3_role *role,
 }
 
 bool
-s3_issuers_is_container_agent(const struct s3_route *server)
+s3_issuers_is_container_agent(const struct s3_server *server)
 {
-	return server->is_tls || s3_route_is_listed(server, CONTAINER_AGENTS);
+	return server->is_tls || s3_server_is_listed(server, CONTAINER_AGENTS);
 }
 
 static enum status
@@ -355,9 +355,9 @@ ask_agent(struct call *call, struct s3_credentials *out, struct error *err)
 
 enum status
 s3_issuers_container(
-    const struct s3_http *http, struct s3_credentials *out, struct error *err)
+    const struct s3_link *link, struct s3_credentials *out, struct error *err)
 {
-	struct call call = {.http = http};
+	struct call call = {.link = link};
 
 	return finish_call(&call, ask_agent(&call, out, err));
 }
@@ -397,7 +397,7 @@ ask_aws(struct call *call, struct s3_credentials *out, struct error *err)
 		return err->code;
 	add_secret_header(call, "x-aws-ec2-metadata-token");
 	if (send_request(call, "GET", AWS_ROLES, err) != STATUS_OK)
-		return call->response.status == S3_HTTP_NOT_FOUND
+		return call->response.status == HTTP_STATUS_NOT_FOUND
 		    ? error_wrap(err, "the instance has no role")
 		    : err->code;
 	roles = s3_trim(buffer_slice(&call->response.body));
@@ -413,19 +413,19 @@ ask_aws(struct call *call, struct s3_credentials *out, struct error *err)
 
 enum status
 s3_issuers_aws_instance(
-    const struct s3_http *http, struct s3_credentials *out, struct error *err)
+    const struct s3_link *link, struct s3_credentials *out, struct error *err)
 {
-	struct call call = {.http = http};
+	struct call call = {.link = link};
 
 	return finish_call(&call, ask_aws(&call, out, err));
 }
 
 enum status
 s3_issuers_google_instance(
-    const struct s3_http *http, struct s3_credentials *out, struct error *err)
+    const struct s3_link *link, struct s3_credentials *out, struct error *err)
 {
 	const char *host = s3_variable("GCE_METADATA_HOST");
-	struct call call = {.http = http};
+	struct call call = {.link = link};
 	char url[S3_URL_BYTES_MAX];
 
 	snprintf(url, sizeof(url), "http://%s",

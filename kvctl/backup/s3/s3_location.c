@@ -70,7 +70,7 @@ parse_endpoint(const struct s3_endpoint *endpoint, struct s3_location *out,
 {
 	struct slice rest;
 
-	if (!s3_route_parse(trim_slashes(slice_of_string(endpoint->url)),
+	if (!s3_server_parse(trim_slashes(slice_of_string(endpoint->url)),
 		&out->server, &rest) ||
 	    (rest.size > 0 && !s3_is_word(rest, S3_NAME_CHARACTERS "/", 254)))
 		return error_set(err, STATUS_INVALID,
@@ -113,7 +113,7 @@ s3_location_default_sts(const struct s3_location *location, bool is_signed,
 
 	if (sts->url[0] != '\0')
 		return STATUS_OK;
-	if (is_signed && !s3_route_is_listed(&location->server, domain))
+	if (is_signed && !s3_server_is_listed(&location->server, domain))
 		return error_set(err, STATUS_INVALID,
 		    "the bucket is at %.60s, but STS has no endpoint; set "
 		    "AWS_ENDPOINT_URL_STS to the server that knows the keys",
@@ -127,7 +127,7 @@ s3_location_default_sts(const struct s3_location *location, bool is_signed,
 static void
 address_aws(struct s3_location *out)
 {
-	struct s3_route *server = &out->server;
+	struct s3_server *server = &out->server;
 	bool is_in_host = strpbrk(out->bucket, "._") == NULL;
 
 	server->is_tls = true;

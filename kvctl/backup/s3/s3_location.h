@@ -9,7 +9,7 @@
 #define KVCTL_BACKUP_S3_S3_LOCATION_H
 
 #include "kvctl/backup/s3/s3_endpoint.h"
-#include "kvctl/backup/s3/s3_route.h"
+#include "kvctl/backup/s3/s3_server.h"
 
 #define S3_SCHEME "s3://"
 #define S3_BUCKET_BYTES_MAX 64
@@ -20,7 +20,7 @@ struct s3_location {
 	char bucket[S3_BUCKET_BYTES_MAX];
 	char prefix[S3_PREFIX_BYTES_MAX]; /* "", or ends with "/" */
 	char region[S3_REGION_BYTES_MAX];
-	struct s3_route server;
+	struct s3_server server;
 	/* The bucket's path, without a final slash; "" if the host names it. */
 	char path[256 + S3_BUCKET_BYTES_MAX];
 };

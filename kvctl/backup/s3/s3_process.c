@@ -123,9 +123,9 @@ read_output(struct child *child, int timeout_ms)
 
 /* Waits for the exit, because an agent that it starts may keep the pipe. */
 static enum status
-await_child(struct child *child, const struct s3_http *http, struct error *err)
+await_child(struct child *child, const struct s3_link *link, struct error *err)
 {
-	uint64_t timeout_ms = u64_max(http->timeout_ms, TIMEOUT_MS_MIN);
+	uint64_t timeout_ms = u64_max(link->timeout_ms, TIMEOUT_MS_MIN);
 	uint64_t end_ms = moment_ms() + timeout_ms;
 
 	while (buffer_size(&child->output) <= OUTPUT_BYTES_MAX) {
@@ -137,7 +137,7 @@ await_child(struct child *child, const struct s3_http *http, struct error *err)
 				return STATUS_OK;
 			continue;
 		}
-		if (s3_http_observe(http, 0, err) != STATUS_OK)
+		if (s3_link_observe(link, 0, err) != STATUS_OK)
 			return err->code;
 		if (moment_ms() >= end_ms)
 			return error_set(err, STATUS_TIMEOUT,
@@ -166,7 +166,7 @@ decode_result(
 }
 
 enum status
-s3_process_run(struct slice command, const struct s3_http *http,
+s3_process_run(struct slice command, const struct s3_link *link,
     struct s3_credentials *out, struct error *err)
 {
 	struct child child = {.fd = -1};
@@ -176,7 +176,7 @@ s3_process_run(struct slice command, const struct s3_http *http,
 	    : error_set(err, STATUS_INVALID, "a quote is not closed");
 
 	if (status == STATUS_OK)
-		status = await_child(&child, http, err);
+		status = await_child(&child, link, err);
 	if (status == STATUS_OK)
 		status = decode_result(&child, out, err);
 	if (child.pid != 0) {

@@ -11,7 +11,7 @@
 #define KVCTL_BACKUP_S3_S3_PROCESS_H
 
 #include "kvctl/backup/s3/s3_credentials.h"
-#include "kvctl/backup/s3/s3_http.h"
+#include "kvctl/backup/s3/s3_link.h"
 
 /*
  * Appends the words of a command, each with a NUL. Quotes and backslashes work
@@ -19,8 +19,8 @@
  */
 bool s3_process_split(struct slice command, struct buffer *out);
 
-/* The observer of `http` can cancel the program. */
-enum status s3_process_run(struct slice command, const struct s3_http *http,
+/* The link's observer can cancel the program. */
+enum status s3_process_run(struct slice command, const struct s3_link *link,
     struct s3_credentials *out, struct error *err) MUST_CHECK;
 
 #endif

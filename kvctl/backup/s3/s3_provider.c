@@ -100,12 +100,12 @@ postpone_renewal(struct s3_provider *provider)
 }
 
 static enum status
-read_source(struct s3_provider *provider, const struct s3_http *http,
+read_source(struct s3_provider *provider, const struct s3_link *link,
     struct s3_credentials *out, struct error *err)
 {
 	uint64_t asked_ms = moment_ms();
 	enum status status = s3_sources_read(
-	    &provider->settings, http, &provider->source, out, err);
+	    &provider->settings, link, &provider->source, out, err);
 
 	if (status == STATUS_OK && out->origin == S3_ISSUED)
 		keep_issued(provider, out, asked_ms);
@@ -122,7 +122,7 @@ read_source(struct s3_provider *provider, const struct s3_http *http,
 }
 
 enum status
-s3_provider_get(struct s3_provider *provider, const struct s3_http *http,
+s3_provider_get(struct s3_provider *provider, const struct s3_link *link,
     struct s3_credentials *out, struct error *err)
 {
 	enum freshness freshness = copy_issued(provider, out);
@@ -135,7 +135,7 @@ s3_provider_get(struct s3_provider *provider, const struct s3_http *http,
 		return STATUS_OK;
 	/* Another thread may have renewed them meanwhile. */
 	if (copy_issued(provider, out) != FRESH)
-		status = read_source(provider, http, out, err);
+		status = read_source(provider, link, out, err);
 	pthread_mutex_unlock(&provider->reading);
 	return status;
 }

@@ -14,7 +14,7 @@
 #define KVCTL_BACKUP_S3_S3_PROVIDER_H
 
 #include "kvctl/backup/s3/s3_credentials.h"
-#include "kvctl/backup/s3/s3_http.h"
+#include "kvctl/backup/s3/s3_link.h"
 #include "kvctl/backup/s3/s3_settings.h"
 
 struct s3_provider;
@@ -23,9 +23,9 @@ struct s3_provider;
 struct s3_provider *s3_provider_create(const struct s3_settings *settings);
 void s3_provider_close(struct s3_provider *provider);
 
-/* A renewal uses the timeout, certificates and observer of `http`. */
+/* A renewal uses the link's timeout, certificates and observer. */
 enum status
-s3_provider_get(struct s3_provider *provider, const struct s3_http *http,
+s3_provider_get(struct s3_provider *provider, const struct s3_link *link,
     struct s3_credentials *out, struct error *err) MUST_CHECK;
 
 /* Treats credentials that a server has rejected as expired. */

@@ -8,8 +8,8 @@
 #include "common/base/arithmetic.h"
 #include "kvctl/backup/s3/s3_credentials.h"
 #include "kvctl/backup/s3/s3_error.h"
-#include "kvctl/backup/s3/s3_http.h"
 #include "kvctl/backup/s3/s3_location.h"
+#include "kvctl/backup/s3/s3_response.h"
 #include "kvctl/backup/s3/s3_text.h"
 
 /* S3 refuses a signature whose time differs from its clock by more. */
@@ -50,7 +50,7 @@ is_temporary(const struct refusal *refusal)
 static bool
 rejects_credentials(const struct refusal *refusal)
 {
-	return refusal->status == S3_HTTP_UNAUTHORIZED ||
+	return refusal->status == HTTP_STATUS_UNAUTHORIZED ||
 	    has_code(refusal, "InvalidAccessKeyId") ||
 	    has_code(refusal, "SignatureDoesNotMatch") ||
 	    strstr(refusal->body.code, "Token") != NULL;
@@ -174,14 +174,14 @@ decode_refusal(const struct s3_response *response,
 		    body->region, sizeof(body->region), "%s", response->region);
 	/* A server may quote the request's headers. */
 	s3_credentials_redact(credentials, body->message);
-	s3_route_redact(&location->server, body->message);
+	s3_redact(body->message, slice_of_string(location->server.proxy_login));
 }
 
 /* Explains a reply that may come from something other than an S3 server. */
 static enum status
 explain_status(const struct refusal *refusal, struct error *err)
 {
-	if (refusal->status == S3_HTTP_PROXY_AUTHENTICATION_REQUIRED)
+	if (refusal->status == HTTP_STATUS_PROXY_AUTHENTICATION_REQUIRED)
 		return error_set(err, STATUS_INVALID,
 		    "the proxy replied 407; check the user and password in "
 		    "http_proxy");

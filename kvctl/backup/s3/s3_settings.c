@@ -107,7 +107,7 @@ read_location(const char *url, struct s3_settings *out, struct error *err)
 	if (s3_location_parse(url, &endpoint, region, &out->location, err) !=
 	    STATUS_OK)
 		return err->code;
-	return s3_route_choose_proxy(&out->location.server, err);
+	return s3_server_choose_proxy(&out->location.server, err);
 }
 
 enum status

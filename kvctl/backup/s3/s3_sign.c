@@ -12,7 +12,7 @@
 #include "common/codec/hex.h"
 #include "kvctl/backup/s3/s3_credentials.h"
 #include "kvctl/backup/s3/s3_payload.h"
-#include "kvctl/backup/s3/s3_route.h"
+#include "kvctl/backup/s3/s3_server.h"
 #include "kvctl/backup/s3/s3_text.h"
 
 #define ADDED_HEADERS_MAX 4
@@ -168,10 +168,11 @@ append_authorization(const struct signing *signing,
 
 void
 s3_sign(const struct s3_head *head, const struct s3_credentials *credentials,
-    struct buffer *target, struct buffer *out)
+    struct buffer *out)
 {
 	struct signing signing = {.head = head};
 	time_t time_s = (time_t)head->time_s;
+	struct buffer target = {0};
 	struct tm tm;
 
 	if (credentials->access_key[0] != '\0')
@@ -183,10 +184,12 @@ s3_sign(const struct s3_head *head, const struct s3_credentials *credentials,
 	s3_percent_encode(&signing.path, slice_of_string(head->path), "/");
 	encode_query(&signing);
 	collect_headers(&signing, credentials->token);
-	buffer_append_slice(target, buffer_slice(&signing.path));
+	buffer_append_slice(&target, buffer_slice(&signing.path));
 	if (buffer_size(&signing.query) > 0)
-		buffer_append_byte(target, '?');
-	buffer_append_slice(target, buffer_slice(&signing.query));
+		buffer_append_byte(&target, '?');
+	buffer_append_slice(&target, buffer_slice(&signing.query));
+	s3_server_start_request(
+	    head->server, head->method, buffer_slice(&target), out);
 	for (size_t i = 0; i < signing.header_count; i++)
 		buffer_printf(out, "%s: %s\r\n", signing.headers[i].name,
 		    signing.headers[i].value);
@@ -195,6 +198,9 @@ s3_sign(const struct s3_head *head, const struct s3_credentials *credentials,
 	else
 		buffer_printf(
 		    out, "authorization: Bearer %s\r\n", credentials->token);
+	/* Not signed, because proxies rewrite this header. */
+	buffer_printf(out, "accept-encoding: identity\r\n\r\n");
+	buffer_deinit(&target);
 	buffer_deinit(&signing.path);
 	buffer_deinit(&signing.query);
 	buffer_deinit(&signing.names);

@@ -1,5 +1,5 @@
 /*
- * s3_sign - signs an HTTP request with AWS Signature Version 4.
+ * s3_sign - writes the head of an HTTP request, with AWS Signature Version 4.
  *
  * Threads  Pure.
  */
@@ -15,7 +15,7 @@
 #define S3_FIELDS_MAX 8
 
 struct s3_credentials;
-struct s3_route;
+struct s3_server;
 
 /* A query parameter or a header. A NULL name ends a list. */
 struct s3_field {
@@ -26,7 +26,7 @@ struct s3_field {
 /* Nothing is percent-encoded yet, and the lists may be in any order. */
 struct s3_head {
 	const char *method;
-	const struct s3_route *server;
+	const struct s3_server *server;
 	const char *path;
 	struct s3_field query[S3_FIELDS_MAX];
 	struct s3_field headers[S3_FIELDS_MAX]; /* with lower-case names */
@@ -39,13 +39,11 @@ struct s3_head {
 };
 
 /*
- * Appends the encoded path and query to `target`, and the headers to `out`,
- * each with its CRLF. Adds host, x-amz-content-sha256, x-amz-date, the session
- * token and authorization. A bearer token needs no signature, and none of the
- * x-amz headers.
+ * Appends the request line, the headers and the empty line. Adds host,
+ * x-amz-content-sha256, x-amz-date, the session token and authorization. A
+ * bearer token needs no signature, and none of the x-amz headers.
  */
-void
-s3_sign(const struct s3_head *head, const struct s3_credentials *credentials,
-    struct buffer *target, struct buffer *out);
+void s3_sign(const struct s3_head *head,
+    const struct s3_credentials *credentials, struct buffer *out);
 
 #endif

@@ -29,7 +29,7 @@ s3_sink_start(
     struct s3_sink *sink, const struct s3_response *response, struct error *err)
 {
 	/* A server that ignores Range sends the whole object. */
-	if (response->status != S3_HTTP_PARTIAL_CONTENT) {
+	if (response->status != HTTP_STATUS_PARTIAL_CONTENT) {
 		s3_sink_rewind(sink);
 	} else if (!response->has_range ||
 	    response->range_first != sink->size) {

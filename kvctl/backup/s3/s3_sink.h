@@ -14,8 +14,8 @@
 #include <stdint.h>
 
 #include "common/os/file_copy.h"
-#include "kvctl/backup/s3/s3_http.h"
 #include "kvctl/backup/s3/s3_payload.h"
+#include "kvctl/backup/s3/s3_response.h"
 
 struct s3_sink {
 	/* Exactly one of these three is set. */

@@ -14,7 +14,7 @@
 
 struct lookup {
 	const struct s3_settings *settings;
-	const struct s3_http *http;
+	const struct s3_link *link;
 	struct s3_profile profile;
 	bool has_profile; /* it is read only when a source needs it */
 	/* `profile`, or the profile whose source_profile leads to it. */
@@ -57,12 +57,12 @@ read_instance(struct lookup *lookup, struct error *err)
 	switch (lookup->settings->instance) {
 	case S3_INSTANCE_AWS:
 		name_source(lookup, S3_ISSUED, "the instance's role");
-		return s3_issuers_aws_instance(lookup->http, lookup->out, err);
+		return s3_issuers_aws_instance(lookup->link, lookup->out, err);
 	case S3_INSTANCE_GOOGLE:
 		name_source(
 		    lookup, S3_ISSUED, "the instance's service account");
 		return s3_issuers_google_instance(
-		    lookup->http, lookup->out, err);
+		    lookup->link, lookup->out, err);
 	default:
 		return STATUS_NOT_FOUND;
 	}
@@ -197,7 +197,7 @@ read_web_identity(struct lookup *lookup, struct error *err)
 	if (locate_sts(lookup, false, &role, err) != STATUS_OK)
 		return err->code;
 	return s3_issuers_web_identity(
-	    &role, token_file, lookup->http, lookup->out, err);
+	    &role, token_file, lookup->link, lookup->out, err);
 }
 
 /*
@@ -225,14 +225,14 @@ read_process(struct lookup *lookup, struct error *err)
 	name_source(lookup, S3_ISSUED, "credential_process");
 	return command.size == 0
 	    ? STATUS_NOT_FOUND
-	    : s3_process_run(command, lookup->http, lookup->out, err);
+	    : s3_process_run(command, lookup->link, lookup->out, err);
 }
 
 static enum status
 read_container(struct lookup *lookup, struct error *err)
 {
 	name_source(lookup, S3_ISSUED, "the container's role");
-	return s3_issuers_container(lookup->http, lookup->out, err);
+	return s3_issuers_container(lookup->link, lookup->out, err);
 }
 
 static enum status read_role(struct lookup *lookup, struct error *err);
@@ -298,7 +298,7 @@ assume_role(struct lookup *lookup, struct error *err)
 	name_source(lookup, S3_ISSUED, "the profile's role");
 	if (status == STATUS_OK)
 		status = s3_issuers_assume_role(
-		    &role, &keys, lookup->http, lookup->out, err);
+		    &role, &keys, lookup->link, lookup->out, err);
 	explicit_bzero(&keys, sizeof(keys));
 	return status;
 }
@@ -358,11 +358,11 @@ explain_absence(struct lookup *lookup, struct error *err)
 }
 
 enum status
-s3_sources_read(const struct s3_settings *settings, const struct s3_http *http,
+s3_sources_read(const struct s3_settings *settings, const struct s3_link *link,
     const struct s3_source **source, struct s3_credentials *out,
     struct error *err)
 {
-	struct lookup lookup = {.settings = settings, .http = http, .out = out};
+	struct lookup lookup = {.settings = settings, .link = link, .out = out};
 	enum status status = STATUS_NOT_FOUND;
 
 	lookup.selected = &lookup.profile;

@@ -12,7 +12,7 @@
 #define KVCTL_BACKUP_S3_S3_SOURCES_H
 
 #include "kvctl/backup/s3/s3_credentials.h"
-#include "kvctl/backup/s3/s3_http.h"
+#include "kvctl/backup/s3/s3_link.h"
 #include "kvctl/backup/s3/s3_settings.h"
 
 struct s3_source;
@@ -22,7 +22,7 @@ struct s3_source;
  * on success sets it.
  */
 enum status s3_sources_read(const struct s3_settings *settings,
-    const struct s3_http *http, const struct s3_source **source,
+    const struct s3_link *link, const struct s3_source **source,
     struct s3_credentials *out, struct error *err) MUST_CHECK;
 
 #endif

@@ -50,16 +50,6 @@ s3_trim(struct slice value)
 }
 
 bool
-s3_is_word(struct slice text, const char *characters, size_t size_max)
-{
-	for (size_t i = 0; i < text.size; i++)
-		if (text.data[i] == '\0' ||
-		    strchr(characters, text.data[i]) == NULL)
-			return false;
-	return text.size > 0 && text.size < size_max;
-}
-
-bool
 s3_is_token(struct slice value)
 {
 	for (size_t i = 0; i < value.size; i++)

@@ -14,9 +14,6 @@
 #include "common/base/status.h"
 #include "common/os/path.h"
 
-#define S3_NAME_CHARACTERS \
-	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
-
 /* Returns the value of a variable; NULL if it is unset or empty. */
 const char *s3_variable(const char *name);
 
@@ -28,9 +25,6 @@ struct slice s3_trimmed_variable(const char *name);
 
 /* Removes surrounding white space, such as a Kubernetes secret's line feed. */
 struct slice s3_trim(struct slice value);
-
-/* Returns true for 1 to `size_max` - 1 bytes, all of them in `characters`. */
-bool s3_is_word(struct slice text, const char *characters, size_t size_max);
 
 /* Returns true for printable ASCII without spaces, as a header needs it. */
 bool s3_is_token(struct slice value);

@@ -62,10 +62,10 @@ close_place(const struct place *place)
 }
 
 static bool
-reaches(const struct place *list, const struct place *expected)
+reaches(const struct place *list, unsigned first, const struct place *expected)
 {
 	uint64_t deadline_ns = moment_ns_after(PATIENCE_MS);
-	int fd = dial(&list->info, deadline_ns);
+	int fd = dial(&list->info, first, deadline_ns);
 	struct sockaddr_in peer = {0};
 	socklen_t size = sizeof(peer);
 
@@ -85,9 +85,22 @@ a_dead_address_leaves_time_for_the_next(void)
 	open_place(&places[2], ANSWERS, NULL);
 	open_place(&places[1], REFUSES, &places[2]);
 	open_place(&places[0], DROPS, &places[1]);
-	CU_ASSERT(reaches(places, &places[2]));
+	CU_ASSERT(reaches(places, 0, &places[2]));
 	for (size_t i = 0; i < 3; i++)
 		close_place(&places[i]);
+}
+
+static void
+the_caller_chooses_the_first_address(void)
+{
+	struct place places[2];
+
+	open_place(&places[1], ANSWERS, NULL);
+	open_place(&places[0], ANSWERS, &places[1]);
+	for (unsigned first = 0; first < 3; first++)
+		CU_ASSERT(reaches(places, first, &places[first % 2]));
+	close_place(&places[0]);
+	close_place(&places[1]);
 }
 
 static void
@@ -96,12 +109,12 @@ a_failure_has_its_cause(void)
 	struct place place;
 
 	open_place(&place, REFUSES, NULL);
-	CU_ASSERT(dial(&place.info, moment_ns_after(PATIENCE_MS)) < 0 &&
+	CU_ASSERT(dial(&place.info, 0, moment_ns_after(PATIENCE_MS)) < 0 &&
 	    errno == ECONNREFUSED);
 	close_place(&place);
 	open_place(&place, DROPS, NULL);
-	CU_ASSERT(
-	    dial(&place.info, moment_ns_after(10)) < 0 && errno == ETIMEDOUT);
+	CU_ASSERT(dial(&place.info, 0, moment_ns_after(10)) < 0 &&
+	    errno == ETIMEDOUT);
 	close_place(&place);
 }
 
@@ -110,6 +123,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(a_dead_address_leaves_time_for_the_next),
+	    SUITE_CASE(the_caller_chooses_the_first_address),
 	    SUITE_CASE(a_failure_has_its_cause),
 	};
 

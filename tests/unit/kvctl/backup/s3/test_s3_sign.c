@@ -7,7 +7,7 @@
 
 #include "kvctl/backup/s3/s3_credentials.h"
 #include "kvctl/backup/s3/s3_payload.h"
-#include "kvctl/backup/s3/s3_route.h"
+#include "kvctl/backup/s3/s3_server.h"
 #include "kvctl/backup/s3/s3_sign.h"
 #include "tests/support/suite.h"
 
@@ -18,14 +18,13 @@ static bool
 signs_with(
     struct s3_head *head, const char *body, const char *token, const char *text)
 {
-	static const struct s3_route server = {
+	static const struct s3_server server = {
 	    .host = "examplebucket.s3.amazonaws.com"};
 	struct s3_credentials credentials = {
 	    .access_key = "AKIAIOSFODNN7EXAMPLE",
 	    .secret_key = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
 	struct s3_payload payload;
 	struct buffer out = {0};
-	struct buffer headers = {0};
 	bool is_found;
 
 	snprintf(credentials.token, sizeof(credentials.token), "%s", token);
@@ -34,13 +33,10 @@ signs_with(
 	head->region = "us-east-1";
 	head->time_s = EXAMPLE_TIME_S;
 	head->payload_sha256 = payload.sha256;
-	s3_sign(head, &credentials, &out, &headers);
-	buffer_append_byte(&out, '\n');
-	buffer_append_slice(&out, buffer_slice(&headers));
+	s3_sign(head, &credentials, &out);
 	head->payload_sha256 = NULL;
 	is_found = memmem(out.data, out.end, text, strlen(text)) != NULL;
 	buffer_deinit(&out);
-	buffer_deinit(&headers);
 	return is_found;
 }
 
@@ -55,7 +51,8 @@ get_object_matches_the_example(void)
 	    "authorization: AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/"
 	    "20130524/us-east-1/s3/aws4_request, SignedHeaders=host;range;"
 	    "x-amz-content-sha256;x-amz-date, Signature=f0e8bdb87c964420e857bd"
-	    "35b5d6ed310bd44f0170aba48dd91039c6036bdb41\r\n"));
+	    "35b5d6ed310bd44f0170aba48dd91039c6036bdb41\r\n"
+	    "accept-encoding: identity\r\n\r\n"));
 }
 
 static void
@@ -101,8 +98,8 @@ the_target_is_encoded_and_the_token_is_signed(void)
 	    .path = "/a b/c:\xc3\xa9~",
 	    .query = {{"prefix", "a/b+c="}}};
 
-	CU_ASSERT(signs_with(
-	    &head, "", "", "/a%20b/c%3A%C3%A9~?prefix=a%2Fb%2Bc%3D\n"));
+	CU_ASSERT(signs_with(&head, "", "",
+	    "GET /a%20b/c%3A%C3%A9~?prefix=a%2Fb%2Bc%3D HTTP/1.1\r\n"));
 	CU_ASSERT(signs_with(&head, "", "t", "\nx-amz-security-token: t\r"));
 	CU_ASSERT(signs_with(&head, "", "t", "date;x-amz-security-token, "));
 }

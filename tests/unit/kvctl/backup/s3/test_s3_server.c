@@ -2,16 +2,16 @@
 #include <string.h>
 
 #include "kvctl/backup/s3/s3_issuers.h"
-#include "kvctl/backup/s3/s3_route.h"
+#include "kvctl/backup/s3/s3_server.h"
 #include "tests/support/suite.h"
 
-static struct s3_route
+static struct s3_server
 server_at(const char *url)
 {
-	struct s3_route server;
+	struct s3_server server;
 	struct slice path;
 
-	CU_ASSERT_FATAL(s3_route_parse(slice_of_string(url), &server, &path));
+	CU_ASSERT_FATAL(s3_server_parse(slice_of_string(url), &server, &path));
 	return server;
 }
 
@@ -43,9 +43,9 @@ no_proxy_has_domains_ports_and_networks(void)
 	};
 
 	for (size_t i = 0; i < SUITE_COUNT(rows); i++) {
-		struct s3_route server = server_at(rows[i].url);
+		struct s3_server server = server_at(rows[i].url);
 
-		CU_ASSERT_EQUAL(s3_route_is_listed(&server, rows[i].list),
+		CU_ASSERT_EQUAL(s3_server_is_listed(&server, rows[i].list),
 		    rows[i].is_listed);
 	}
 }
@@ -56,16 +56,16 @@ a_proxy_may_have_a_login(void)
 	static const char *const rows[][3] = {
 	    {"p.test", "p.test:80", ""},
 	    {"http://[::1]:3128/\n", "[::1]:3128", ""},
-	    {"http://u:a%3Ab@c@p.test:1", "p.test:1", "u:a%3Ab@c"},
-	    {"u@p.test:1", "p.test:1", "u"},
+	    {"http://u:a%3Ab@c@p.test:1", "p.test:1", "dTphOmJAYw=="},
+	    {"u@p.test:1", "p.test:1", "dTo="},
 	};
 
 	for (size_t i = 0; i < SUITE_COUNT(rows); i++) {
-		struct s3_route server = {0};
+		struct s3_server server = {0};
 		struct error err;
 
 		CU_ASSERT_EQUAL(
-		    s3_route_set_proxy(&server, rows[i][0], &err), STATUS_OK);
+		    s3_server_set_proxy(&server, rows[i][0], &err), STATUS_OK);
 		CU_ASSERT_STRING_EQUAL(server.proxy, rows[i][1]);
 		CU_ASSERT_STRING_EQUAL(server.proxy_login, rows[i][2]);
 	}
@@ -78,11 +78,12 @@ another_kind_of_proxy_is_refused_without_its_password(void)
 	    "https://u:hunter@p.test", "http://u:hunter@p.test:x"};
 
 	for (size_t i = 0; i < SUITE_COUNT(urls); i++) {
-		struct s3_route server = {0};
+		struct s3_server server = {0};
 		struct error err;
 
 		CU_ASSERT_EQUAL_FATAL(
-		    s3_route_set_proxy(&server, urls[i], &err), STATUS_INVALID);
+		    s3_server_set_proxy(&server, urls[i], &err),
+		    STATUS_INVALID);
 		CU_ASSERT(strstr(err.text, "hunter") == NULL);
 	}
 }
@@ -90,7 +91,7 @@ another_kind_of_proxy_is_refused_without_its_password(void)
 static bool
 is_agent(const char *url)
 {
-	struct s3_route server = server_at(url);
+	struct s3_server server = server_at(url);
 
 	return s3_issuers_is_container_agent(&server);
 }
@@ -116,5 +117,5 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_token_travels_unencrypted_only_to_a_local_agent),
 	};
 
-	return suite_run("s3_route", cases, SUITE_COUNT(cases), argc, argv);
+	return suite_run("s3_server", cases, SUITE_COUNT(cases), argc, argv);
 }

@@ -1,11 +1,9 @@
-#include "kvctl/backup/s3/s3_route.h"
+#include "kvctl/backup/s3/s3_server.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-
-#include <curl/curl.h>
 
 #include "common/base/check.h"
 #include "common/base/text.h"
@@ -14,47 +12,55 @@
 #include "common/os/host.h"
 #include "kvctl/backup/s3/s3_text.h"
 
+bool
+s3_is_word(struct slice text, const char *characters, size_t size_max)
+{
+	for (size_t i = 0; i < text.size; i++)
+		if (text.data[i] == '\0' ||
+		    strchr(characters, text.data[i]) == NULL)
+			return false;
+	return text.size > 0 && text.size < size_max;
+}
+
 /* Sets the host and the endpoint from "name", "name:port" or "[::1]:port". */
 static bool
-parse_authority(struct slice authority, struct s3_route *out)
+parse_authority(struct slice authority, struct s3_server *out)
 {
-	char text[sizeof("https://") + S3_HOST_BYTES_MAX];
-	CURLU *url = curl_url();
-	char *name = NULL;
-	char *port = NULL;
-	bool is_valid;
+	int64_t default_port = out->is_tls ? 443 : 80;
+	int64_t port = default_port;
+	struct slice rest = authority;
+	struct slice name;
+	bool has_port;
 
-	CHECK(url != NULL);
-	snprintf(text, sizeof(text), "%s://%.*s",
-	    out->is_tls ? "https" : "http",
-	    TEXT_SHOWN(authority, S3_HOST_BYTES_MAX));
-	is_valid = s3_is_word(authority, S3_NAME_CHARACTERS ":[]",
-		       sizeof(out->host)) &&
-	    curl_url_set(url, CURLUPART_URL, text, 0) == CURLUE_OK &&
-	    curl_url_get(url, CURLUPART_HOST, &name, 0) == CURLUE_OK &&
-	    curl_url_get(url, CURLUPART_PORT, &port, CURLU_DEFAULT_PORT) ==
-		CURLUE_OK;
-	if (is_valid) {
-		snprintf(
-		    out->endpoint, sizeof(out->endpoint), "%s:%s", name, port);
-		text_copy(out->host, sizeof(out->host),
-		    strcmp(port, out->is_tls ? "443" : "80") == 0
-			? slice_of_string(name)
-			: authority);
+	if (text_take(&rest, "[")) {
+		if (!text_cut(&rest, ']', &name) ||
+		    !s3_is_word(name, "0123456789abcdefABCDEF:.", 64))
+			return false;
+		name = slice_of(authority.data, name.size + 2);
+		has_port = text_take(&rest, ":");
+	} else {
+		has_port = text_cut(&rest, ':', &name);
+		if (!s3_is_word(name, S3_NAME_CHARACTERS, 255) ||
+		    name.data[0] == '.')
+			return false;
 	}
-	curl_free(name);
-	curl_free(port);
-	curl_url_cleanup(url);
-	return is_valid;
+	if (has_port ? !decimal_parse(rest, &port) || port < 1 || port > 65535
+		     : rest.size > 0)
+		return false;
+	snprintf(out->endpoint, sizeof(out->endpoint), "%.*s:%d",
+	    TEXT_SHOWN(name, 255), (int)port);
+	text_copy(out->host, sizeof(out->host),
+	    port == default_port ? name : authority);
+	return true;
 }
 
 bool
-s3_route_parse(struct slice url, struct s3_route *out, struct slice *path)
+s3_server_parse(struct slice url, struct s3_server *out, struct slice *path)
 {
 	struct slice authority = SLICE_EMPTY;
 
 	*path = s3_trim(url);
-	*out = (struct s3_route){.is_tls = text_take(path, "https://")};
+	*out = (struct s3_server){.is_tls = text_take(path, "https://")};
 	if (out->is_tls || text_take(path, "http://"))
 		(void)text_cut(path, '/', &authority);
 	return parse_authority(authority, out);
@@ -124,7 +130,7 @@ matches_entry(const char *host, const char *port, struct slice entry)
 }
 
 bool
-s3_route_is_listed(const struct s3_route *server, const char *list)
+s3_server_is_listed(const struct s3_server *server, const char *list)
 {
 	char host[S3_ENDPOINT_BYTES_MAX];
 	const char *port;
@@ -140,11 +146,40 @@ s3_route_is_listed(const struct s3_route *server, const char *list)
 	return false;
 }
 
+static bool
+set_login(struct s3_server *server, struct slice login)
+{
+	bool has_password = memchr(login.data, ':', login.size) != NULL;
+	struct buffer plain = {0};
+	struct buffer encoded = {0};
+	bool fits;
+
+	while (login.size > 0) {
+		int byte = login.data[0] == '%'
+		    ? text_hex_byte(text_behind(login, 1))
+		    : -1;
+
+		buffer_append_byte(
+		    &plain, byte >= 0 ? (uint8_t)byte : login.data[0]);
+		login = text_behind(login, byte >= 0 ? 3 : 1);
+	}
+	if (!has_password)
+		buffer_append_byte(&plain, ':');
+	base64_encode(&encoded, buffer_slice(&plain));
+	fits = buffer_size(&encoded) < sizeof(server->proxy_login);
+	text_copy(server->proxy_login, sizeof(server->proxy_login),
+	    buffer_slice(&encoded));
+	buffer_forget(&plain);
+	buffer_forget(&encoded);
+	return fits;
+}
+
 enum status
-s3_route_set_proxy(struct s3_route *server, const char *url, struct error *err)
+s3_server_set_proxy(
+    struct s3_server *server, const char *url, struct error *err)
 {
 	struct slice rest = s3_trim(slice_of_string(url));
-	struct s3_route proxy = {0};
+	struct s3_server proxy = {0};
 	bool is_valid =
 	    text_take(&rest, "http://") || strstr(url, "://") == NULL;
 	/* People leave an "@" in a password unencoded. */
@@ -153,9 +188,7 @@ s3_route_set_proxy(struct s3_route *server, const char *url, struct error *err)
 	if (at != NULL) {
 		size_t size = (size_t)(at - rest.data);
 
-		is_valid &= size < sizeof(server->proxy_login);
-		text_copy(server->proxy_login, sizeof(server->proxy_login),
-		    slice_of(rest.data, size));
+		is_valid &= set_login(server, slice_of(rest.data, size));
 		rest = text_behind(rest, size + 1);
 	}
 	rest.size -= rest.size > 0 && rest.data[rest.size - 1] == '/';
@@ -168,7 +201,7 @@ s3_route_set_proxy(struct s3_route *server, const char *url, struct error *err)
 }
 
 enum status
-s3_route_choose_proxy(struct s3_route *server, struct error *err)
+s3_server_choose_proxy(struct s3_server *server, struct error *err)
 {
 	const char *name = server->is_tls ? "https_proxy" : "http_proxy";
 	const char *url = s3_either_variable(
@@ -176,21 +209,40 @@ s3_route_choose_proxy(struct s3_route *server, struct error *err)
 	const char *exceptions = s3_either_variable("no_proxy", "NO_PROXY");
 
 	if (url == NULL ||
-	    (exceptions != NULL && s3_route_is_listed(server, exceptions)) ||
-	    s3_route_set_proxy(server, url, err) == STATUS_OK)
+	    (exceptions != NULL && s3_server_is_listed(server, exceptions)) ||
+	    s3_server_set_proxy(server, url, err) == STATUS_OK)
 		return STATUS_OK;
 	return error_wrap(err, "invalid %s", name);
 }
 
-void
-s3_route_redact(const struct s3_route *server, char *text)
+static void
+append_login(const struct s3_server *server, struct buffer *out)
 {
-	char *login = curl_easy_unescape(NULL, server->proxy_login, 0, NULL);
-	struct buffer encoded = {0};
+	if (server->proxy_login[0] != '\0')
+		buffer_printf(out, "proxy-authorization: Basic %s\r\n",
+		    server->proxy_login);
+}
 
-	CHECK(login != NULL);
-	base64_encode(&encoded, slice_of_string(login));
-	s3_redact(text, buffer_slice(&encoded));
-	buffer_forget(&encoded);
-	curl_free(login);
+void
+s3_server_start_request(const struct s3_server *server, const char *method,
+    struct slice target, struct buffer *out)
+{
+	bool is_for_proxy = server->proxy[0] != '\0' && !server->is_tls;
+
+	buffer_printf(out, "%s ", method);
+	if (is_for_proxy)
+		buffer_printf(out, "http://%s", server->host);
+	buffer_append_slice(out, target);
+	buffer_printf(out, " HTTP/1.1\r\n");
+	if (is_for_proxy)
+		append_login(server, out);
+}
+
+void
+s3_server_request_tunnel(const struct s3_server *server, struct buffer *out)
+{
+	buffer_printf(out, "CONNECT %s HTTP/1.1\r\nhost: %s\r\n",
+	    server->endpoint, server->endpoint);
+	append_login(server, out);
+	buffer_printf(out, "\r\n");
 }
