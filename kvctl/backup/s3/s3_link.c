@@ -115,6 +115,11 @@ s3_link_connect(
 		    moment_ns_after(link->timeout_ms), err) == STATUS_OK))
 		return STATUS_OK;
 	s3_link_disconnect(link);
+	/* Callers would take this code for a missing object. */
+	if (err->code == STATUS_NOT_FOUND) {
+		err->code = STATUS_INVALID;
+		error_wrap(err, "set AWS_CA_BUNDLE to a readable PEM file");
+	}
 	return err->code;
 }
 

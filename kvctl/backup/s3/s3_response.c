@@ -67,7 +67,7 @@ parse_range(struct s3_response *response, struct slice value)
 }
 
 static void
-finish_header(struct s3_response *response)
+decode_header(struct s3_response *response)
 {
 	struct slice value = text_trim(buffer_slice(&response->value));
 	char name[32];
@@ -86,6 +86,20 @@ finish_header(struct s3_response *response)
 		parse_range(response, value);
 	else if (strcasecmp(name, "content-encoding") == 0)
 		response->is_compressed = is_compression(value);
+}
+
+/* An interim response, such as 100 Continue, precedes the real one. */
+static bool
+is_interim(const struct s3_response *response)
+{
+	return response->parser.status_code / 100 == 1;
+}
+
+static void
+finish_header(struct s3_response *response)
+{
+	if (!is_interim(response))
+		decode_header(response);
 	buffer_clear(&response->name, SIZE_MAX);
 	buffer_clear(&response->value, SIZE_MAX);
 	response->is_in_value = false;
@@ -119,11 +133,11 @@ on_headers_complete(http_parser *parser)
 	struct s3_response *response = parser->data;
 
 	finish_header(response);
+	if (is_interim(response))
+		return 0;
 	if (!response->has_range && (parser->flags & F_CONTENTLENGTH) != 0)
 		response->object_size = parser->content_length;
-	/* An interim response, such as 100 Continue, precedes the real one. */
-	if (parser->status_code / 100 != 1)
-		response->status = parser->status_code;
+	response->status = parser->status_code;
 	return parser->status_code == 0 ? -1 : 0;
 }
 
