@@ -1,7 +1,6 @@
 # The shared library would load libxml2 and ICU into every call of kvctl. The
 # linker drops the formats other than tar, and so needs none of their libraries.
-# The last flag keeps it from looking for those among libcurl's dependencies.
-LIBARCHIVE := -l:libarchive.a -Wl,--gc-sections -Wl,--allow-shlib-undefined
+LIBARCHIVE := -l:libarchive.a -Wl,--gc-sections
 $(call library,kvctl,\
     completion.c run.c \
     backup/backup_archive.c backup/backup_bucket.c backup/backup_create.c \
