@@ -59,6 +59,32 @@ copy_programs() ( # FROM TO NAME...
 	done
 )
 
+# Prints the loader and the shared libraries that the files need, recursively.
+# Unlike ldd, readelf works for any architecture. It prints nothing for a script.
+libraries_of() ( # <FILES
+	found=
+	files=$(cat)
+	while [ -n "$files" ]; do
+		files=$(echo "$files" |
+		    LC_ALL=C xargs -d '\n' readelf -dl 2>/dev/null | sed -n \
+			-e "s,.*interpreter: \(.*\)]$,$sysroot\1,p" \
+			-e '/(NEEDED).*\[ld-linux/d' \
+			-e "s,.*(NEEDED).*\[\(.*\)]$,$sysroot/lib/$triplet/\1,p" |
+		    sort -u | grep -vxF "$found" || true)
+		found=$(printf '%s\n%s' "$found" "$files")
+	done
+	echo "$found" | grep .
+)
+
+# The C library loads these for `kvctl import`, to convert other encodings.
+copy_iconv_modules() { # FOLDER
+	mkdir -p "$1"
+	cp -RL "$sysroot/usr/lib/$triplet/gconv" "$1"
+}
+
+# The packages whose archives are in the programs of every build.
+packages_linked_statically='liblua5.1-0-dev lua-bitop-dev libarchive-dev
+    libunistring-dev'
 # A package whose code is in the programs by a header alone.
 package_of_headers=libxxhash-dev
 

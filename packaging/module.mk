@@ -30,7 +30,7 @@ deb: #! build Debian packages for this host's Debian release
 
 # The cross build has its own directory, so that build/kvstore-*.tar.gz matches
 # only the host's tarball.
-tarball: check-architectures deps-build #! build static programs for any Linux on amd64 and arm64
+tarball: check-architectures deps-build #! build programs for any Linux on amd64 and arm64
 ifneq ($(FOR_CROSS),)
 	@$(MAKE) $(QUIET) sysroot
 	@$(MAKE) $(QUIET) $(CROSS_FLAGS) STATIC=$(CROSS)/static static-programs
@@ -42,12 +42,21 @@ ifneq ($(FOR_HOST),)
 	@packaging/tarball/build.sh $(STATIC)/bin build
 endif
 
-# Links the same objects again, with all libraries inside. libnng needs some
-# that it does not name.
+# Links the same objects again: the node's programs with all libraries inside,
+# and kvctl for the shared libraries that the tarball has.
 STATIC := build/static
-STATIC_NAMES := $(BUILD)/packaging/tarball/names.o
-static-programs: $(STATIC_NAMES)
+TARBALL := $(BUILD)/packaging/tarball
+static-programs: $(TARBALL)/names.o $(TARBALL)/encodings.o \
+    $(STATIC)/bin/kvctl_loader
 	@$(MAKE) $(QUIET) -j$$(nproc) PROGRAM_DIRECTORY=$(STATIC)/bin \
 	    LDFLAGS='-static-pie -Wl,-w -Wl,-Map=$$@.map' \
-	    LDLIBS='$(STATIC_NAMES) -lmbedtls -lmbedx509 -lmbedcrypto -lm' \
-	    $(PROGRAMS:$(BUILD)/%=$(STATIC)/%)
+	    LDLIBS='$(TARBALL)/names.o -lm' \
+	    $(filter-out %/kvctl,$(PROGRAMS:$(BUILD)/%=$(STATIC)/%))
+	@$(MAKE) $(QUIET) -j$$(nproc) PROGRAM_DIRECTORY=$(STATIC)/lib \
+	    LDFLAGS='-Wl,-Map=$$@.map' \
+	    LDLIBS='$(TARBALL)/names.o $(TARBALL)/encodings.o' $(STATIC)/lib/kvctl
+
+$(STATIC)/bin/kvctl_loader: $(TARBALL)/kvctl_loader.o
+	@mkdir -p $(@D)
+	$(SAY) LINK $@
+	$(Q)$(CC) -static-pie -Wl,-Map=$@.map -o $@ $<

@@ -40,7 +40,7 @@ add_redis_programs() {
 	mkdir -p "$bin" "$root/bin" "$root/run/valkey"
 	copy_programs "$programs/../workers/launcher" "$bin" redis-server
 	ln -s redis-server "$bin/valkey-server"
-	install "$here"/../redis/bin/* "$sysroot/usr/bin/redis-cli" "$bin"
+	install workers/launcher/bin/* "$sysroot/usr/bin/redis-cli" "$bin"
 	install "$sysroot/bin/busybox" "$root/bin"
 	for applet in $applets; do
 		ln -s busybox "$root/bin/$applet"
@@ -58,20 +58,6 @@ add_redis_programs() {
 	packages="$packages busybox redis-tools"
 }
 
-# Copies the loader and the libraries that a file needs, recursively. Unlike ldd,
-# readelf works for any architecture. It prints nothing for a script.
-add_libraries_of() ( # FILE
-	for library in $(LC_ALL=C readelf -dl "$1" 2>/dev/null | sed -n \
-	    -e 's,.*interpreter: \(.*\)]$,\1,p' -e '/(NEEDED).*\[ld-linux/d' \
-	    -e "s,.*(NEEDED).*\[\(.*\)]$,/lib/$triplet/\1,p"); do
-		[ ! -e "$root$library" ] || continue
-		mkdir -p "$root${library%/*}"
-		cp -L "$sysroot$library" "$root$library"
-		echo "$sysroot$library" >>"$work/libraries"
-		add_libraries_of "$root$library"
-	done
-)
-
 # For kvctl's TLS connections, at OpenSSL's default path. The bundle is made from
 # the package's files, because the host's own bundle may have local additions.
 # The package is the same for all architectures, so the host's is used.
@@ -87,16 +73,16 @@ add_ca_certificates() (
 	    >"$root/var/lib/dpkg/status.d/ca-certificates"
 )
 
-# Lua is linked statically.
-packages=liblua5.1-0-dev
+packages=$packages_linked_statically
 [ -z "$is_redis" ] || add_redis_programs
 
 # The shared libraries, and the loader, where programs look for them. Scanners
 # learn from status.d which packages they are of.
-find "$root" -type f -perm -u+x >"$work/programs"
-while read -r program; do
-	add_libraries_of "$program"
-done <"$work/programs"
+find "$root" -type f -perm -u+x | libraries_of >"$work/libraries"
+while read -r library; do
+	install -D "$library" "$root${library#"$sysroot"}"
+done <"$work/libraries"
+copy_iconv_modules "$root/usr/lib/$triplet"
 packages="$packages $(packages_of <"$work/libraries")"
 copy_unpacked_licence "$root/usr/share/doc"
 [ ! -d $unpacked_libraft ] ||

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Packs programs that were linked statically: build.sh PROGRAMS FOLDER. Beside
-# each lies the linker's map, which says whose code is in it. Prints the file.
+# Packs the programs of `make static-programs`: build.sh PROGRAMS FOLDER. Beside
+# each is the linker's map, which says whose code is in it. Prints the file.
 set -eu
 programs=$1
 here=$(dirname "$0")
@@ -12,14 +12,24 @@ select_architecture "$programs"
 name=kvstore-$(source_release)
 file=$2/$name-linux-$architecture.tar.gz
 root=$work/$name
-mkdir -p "$root/bin"
+mkdir -p "$root/bin" "$root/lib/kvctl"
 
-copy_programs "$programs" "$root/bin" $programs_of_node kvctl
-sed -n 's,^\([^ (]*/lib[^ (/]*\.a\)(.*,\1,p' "$programs"/*.map | sort -u \
-    >"$work/archives"
+copy_programs "$programs" "$root/bin" $programs_of_node kvctl_loader
+mv "$root/bin/kvctl_loader" "$root/bin/kvctl"
+
+# bin/kvctl starts the real one, through the loader: see kvctl_loader.c.
+copy_programs "$programs/../lib" "$root/lib/kvctl" kvctl
+mv "$root/lib/kvctl/kvctl" "$root/lib/kvctl/kvctl.bin"
+echo "$programs/../lib/kvctl" | libraries_of >"$work/libraries"
+xargs -d '\n' cp -L -t "$root/lib/kvctl" <"$work/libraries"
+mv "$root"/lib/kvctl/ld-linux* "$root/lib/kvctl/kvctl"
+copy_iconv_modules "$root/lib/kvctl"
+
+sed -n 's,^\([^ (]*/lib[^ (/]*\.a\)(.*,\1,p' "$programs"/*.map \
+    "$programs"/../lib/*.map | sort -u >"$work/archives"
 # The compiler's own libraries are on the host, also in a cross build.
 packages=$(grep -v -e '^/usr/lib/gcc-cross/.*/libgcc' -e "^$unpacked_libraft/" \
-    "$work/archives" | packages_of)
+    -h "$work/archives" "$work/libraries" | packages_of)
 copy_unpacked_licence "$root/licences"
 copy_licences "$root/licences" $packages $package_of_headers
 if [ -n "$sysroot" ]; then
@@ -31,6 +41,7 @@ cp LICENSE config/kvstore.yaml "$root"
 cp "$here/README" "$root"
 find "$root" -type d -exec chmod 755 {} +
 find "$root" -type f ! -path '*/bin/*' -exec chmod 644 {} +
+chmod 755 "$root/lib/kvctl/kvctl"
 pack "$work" "$name" >"$work/tar"
 gzip -n -9 "$work/tar"
 mv "$work/tar.gz" "$file"

@@ -50,7 +50,7 @@ upgrade="$node redis-server git"
 release_0_1="$build libsystemd-dev"
 # Packages, and their linter.
 deb="$build build-essential debhelper git lintian"
-packages="$deb python3 debootstrap iproute2"
+packages="$deb python3 debootstrap iproute2 curl redis-tools"
 # Creates a bare system, which installs everything else by itself.
 bare="python3 git debootstrap iproute2"
 dockerfile="$bare python3-yaml buildah"
@@ -58,7 +58,7 @@ dockerfile="$bare python3-yaml buildah"
 torn="$node iproute2 nftables"
 # Tools that read an image, and another release of Debian to run programs on.
 images="$build python3 python3-yaml git iproute2 skopeo umoci buildah
-    containerd runc curl debootstrap"
+    containerd runc curl redis-tools debootstrap"
 # Helm and Kubernetes themselves come from kubernetes_tools.sh.
 chart="$build python3 python3-yaml git iproute2 openssl ca-certificates"
 bench="$test openssl nginx-light webdis wrk"

@@ -136,10 +136,10 @@ class Container:
         test.addCleanup(lambda: check_exits(self.log(), self.expected_exits))
         test.addCleanup(self.kill)
 
-    def as_user(self, words):
+    def as_user(self, words, variables=()):
         """Returns the command that runs `words` inside, as the user and with
         the user's environment."""
-        return ["env", "-i", *self.variables,
+        return ["env", "-i", *self.variables, *variables,
                 os.path.join(HERE, "become_user.py"), self.image.root,
                 self.image.config["config"]["WorkingDir"], self.user, *words]
 
@@ -165,10 +165,10 @@ class Container:
             children = file.read().split()
         return int(children[0]) if children else None
 
-    def inside(self, words):
+    def inside(self, words, variables=()):
         """Returns a command that runs `words` in the container."""
         return ["nsenter", "-m", "-p", "-u", "-i", "-n", "-t",
-                str(self.first()), *self.as_user(words)]
+                str(self.first()), *self.as_user(words, variables)]
 
     def execute(self, *words):
         """Runs a program inside, as `docker exec` does."""
