@@ -302,9 +302,8 @@ open_decoder(struct import_reader *reader, struct error *err)
 	decoder = iconv_open("UTF-8", reader->encoding);
 	if ((intptr_t)decoder == -1)
 		return error_set(err, STATUS_INVALID,
-		    "this system does not know the encoding \"%.40s\"; iconv "
-		    "-l "
-		    "lists the names",
+		    "this system does not know the encoding \"%.40s\"; "
+		    "iconv -l lists the names",
 		    reader->encoding);
 	reader->decoder = decoder;
 	reader->raw = reader->text;
