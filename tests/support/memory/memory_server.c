@@ -99,7 +99,8 @@ serve(struct memory_server *server, struct peer *peer)
 	}
 	/* A client may first ask a new connection whom it has reached. */
 	peer->is_served = size <= FRAME_OPCODE_OFFSET ||
-	    bytes[FRAME_OPCODE_OFFSET] != FRAME_OPCODE_SHARD;
+	    (bytes[FRAME_OPCODE_OFFSET] != FRAME_OPCODE_SHARD &&
+		bytes[FRAME_OPCODE_OFFSET] != FRAME_OPCODE_INFO);
 	pthread_mutex_lock(&frontend_lock);
 	if (mode == MEMORY_SERVER_DOUBTS)
 		memory_door_fail_writes(peer->door, true);
