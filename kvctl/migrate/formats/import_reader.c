@@ -279,6 +279,36 @@ read_rdb(
 	return STATUS_OK;
 }
 
+/*
+ * Returns false if decoding would change the syntax of escapes and paths. In
+ * glibc's SHIFT_JIS, the bytes of \ and ~ stand for a yen sign and an overline.
+ */
+static bool
+keeps_ascii(const char *encoding, iconv_t decoder)
+{
+	char ascii[] = "\\~";
+	char encoded[DECODED_BYTES_MIN];
+	char decoded[DECODED_BYTES_MIN] = "";
+	iconv_t encoder = iconv_open(encoding, "UTF-8");
+	char *from = ascii;
+	char *to = encoded;
+	size_t left = strlen(ascii);
+	size_t room = sizeof(encoded);
+
+	if ((intptr_t)encoder == -1)
+		return false;
+	(void)iconv(encoder, &from, &left, &to, &room);
+	(void)iconv_close(encoder);
+	left = sizeof(encoded) - room;
+	room = sizeof(decoded) - 1;
+	from = encoded;
+	to = decoded;
+	(void)iconv(decoder, &from, &left, &to, &room);
+	/* Also returns the decoder to its initial state. */
+	(void)iconv(decoder, NULL, NULL, &to, &room);
+	return strcmp(decoded, ascii) == 0;
+}
+
 /* Moves the text that was read so far to `raw`, unless it is UTF-8. */
 static enum status
 open_decoder(struct import_reader *reader, struct error *err)
@@ -306,6 +336,11 @@ open_decoder(struct import_reader *reader, struct error *err)
 		    "iconv -l lists the names",
 		    reader->encoding);
 	reader->decoder = decoder;
+	if (!keeps_ascii(reader->encoding, decoder))
+		return error_set(err, STATUS_INVALID,
+		    "the encoding %.40s would change every \\ or ~; for Shift "
+		    "JIS, use --encoding CP932",
+		    reader->encoding);
 	reader->raw = reader->text;
 	reader->text = (struct buffer){0};
 	return STATUS_OK;

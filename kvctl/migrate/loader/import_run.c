@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -31,6 +32,7 @@
 #define KEEP_MS 1000
 #define ITEMS_PER_LOOK 1024 /* at the clock */
 #define NO_DATABASE (-1)
+#define ENCODING_BYTES_MAX 48
 #define PART 0 /* number of a write that has not all of an entry */
 
 /* How far a file has been imported: the contents of FILE.position. */
@@ -42,6 +44,8 @@ struct position {
 	uint64_t time_ns;
 	/* The second line, which releases before 0.6.0 omit. */
 	struct node_identity store;
+	/* The option --encoding, or "". If given, it ends the first line. */
+	char encoding[ENCODING_BYTES_MAX];
 };
 
 #define FORM \
@@ -145,6 +149,18 @@ on_answer(
 		advance_position(import);
 }
 
+static bool
+read_position(FILE *file, struct position *out)
+{
+	char line[2 * NODE_IDENTITY_LINE_BYTES];
+
+	return fgets(line, sizeof(line), file) != NULL &&
+	    sscanf(line, SCAN_FORM " %47[^\n]", &out->done, &out->started_ms,
+		&out->size_bytes, &out->time_ns, out->encoding) >= 4 &&
+	    (fgets(line, sizeof(line), file) == NULL ||
+		node_identity_parse(line, &out->store));
+}
+
 /* Finds out where to begin. */
 static enum status
 take_position(struct import *import, struct error *err)
@@ -153,12 +169,14 @@ take_position(struct import *import, struct error *err)
 	struct position *position = &import->position;
 	struct position kept = {0};
 	char shard[sizeof(".shard-4294967295")] = "";
-	char store[NODE_IDENTITY_LINE_BYTES];
 	struct stat info;
 	FILE *file;
 	bool is_valid;
 
 	position->started_ms = clock_wall_ms(&clock_system);
+	if (import->options->encoding != NULL)
+		snprintf(position->encoding, sizeof(position->encoding), "%s",
+		    import->options->encoding);
 	if (strcmp(path, "-") != 0 && stat(path, &info) == 0 &&
 	    S_ISREG(info.st_mode)) {
 		position->size_bytes = (uint64_t)info.st_size;
@@ -177,10 +195,7 @@ take_position(struct import *import, struct error *err)
 					: NULL;
 	if (file == NULL)
 		return STATUS_OK;
-	is_valid = fscanf(file, SCAN_FORM "\n", &kept.done, &kept.started_ms,
-		       &kept.size_bytes, &kept.time_ns) == 4 &&
-	    (fgets(store, sizeof(store), file) == NULL ||
-		node_identity_parse(store, &kept.store));
+	is_valid = read_position(file, &kept);
 	fclose(file);
 	if (!is_valid)
 		return error_set(err, STATUS_INVALID,
@@ -192,6 +207,12 @@ take_position(struct import *import, struct error *err)
 		    "%s has changed since the interrupted run; import it "
 		    "without --continue",
 		    path);
+	if (strcasecmp(kept.encoding, position->encoding) != 0)
+		return error_set(err, STATUS_INVALID,
+		    "the interrupted run had %s%s; resume it likewise, or "
+		    "import all entries again without --continue",
+		    kept.encoding[0] != '\0' ? "--encoding " : "no --encoding",
+		    kept.encoding);
 	*position = kept;
 	import->counts->skipped = position->done;
 	return STATUS_OK;
@@ -227,8 +248,9 @@ keep_position(const struct import *import)
 	struct buffer text = {0};
 	struct error ignored;
 
-	buffer_printf(&text, FORM "\n", position->done, position->started_ms,
-	    position->size_bytes, position->time_ns);
+	buffer_printf(&text, FORM "%s%s\n", position->done,
+	    position->started_ms, position->size_bytes, position->time_ns,
+	    position->encoding[0] != '\0' ? " " : "", position->encoding);
 	if (position->store.is_known)
 		node_identity_format(&position->store, &text);
 	if (import->position_path[0] != '\0')
