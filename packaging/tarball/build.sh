@@ -12,17 +12,16 @@ select_architecture "$programs"
 name=kvstore-$(source_release)
 file=$2/$name-linux-$architecture.tar.gz
 root=$work/$name
-mkdir -p "$root/bin" "$root/lib/kvctl"
+mkdir -p "$root/bin" "$root/lib/kvctl/loader"
 
 copy_programs "$programs" "$root/bin" $programs_of_node kvctl_loader
 mv "$root/bin/kvctl_loader" "$root/bin/kvctl"
 
 # bin/kvctl starts the real one, through the loader: see kvctl_loader.c.
 copy_programs "$programs/../lib" "$root/lib/kvctl" kvctl
-mv "$root/lib/kvctl/kvctl" "$root/lib/kvctl/kvctl.bin"
 echo "$programs/../lib/kvctl" | libraries_of >"$work/libraries"
 xargs -d '\n' cp -L -t "$root/lib/kvctl" <"$work/libraries"
-mv "$root"/lib/kvctl/ld-linux* "$root/lib/kvctl/kvctl"
+mv "$root"/lib/kvctl/ld-linux* "$root/lib/kvctl/loader/kvctl"
 copy_iconv_modules "$root/lib/kvctl"
 
 sed -n 's,^\([^ (]*/lib[^ (/]*\.a\)(.*,\1,p' "$programs"/*.map \
@@ -41,7 +40,7 @@ cp LICENSE config/kvstore.yaml "$root"
 cp "$here/README" "$root"
 find "$root" -type d -exec chmod 755 {} +
 find "$root" -type f ! -path '*/bin/*' -exec chmod 644 {} +
-chmod 755 "$root/lib/kvctl/kvctl"
+chmod 755 "$root/lib/kvctl/loader/kvctl"
 pack "$work" "$name" >"$work/tar"
 gzip -n -9 "$work/tar"
 mv "$work/tar.gz" "$file"

@@ -22,7 +22,7 @@ int
 main(int count, char **words)
 {
 	char own[PATH_MAX];
-	char folder[PATH_MAX + 16];
+	const char *folder;
 	char loader[PATH_MAX + 32];
 	char program[PATH_MAX + 32];
 	char **command = calloc(LOADER_WORDS + (size_t)count, sizeof(*command));
@@ -34,13 +34,15 @@ main(int count, char **words)
 		free(command);
 		return EX_OSERR;
 	}
-	snprintf(folder, sizeof(folder), "%s/../lib/kvctl", dirname(own));
-	/* The loader's name is the one that ps and pkill see. */
-	snprintf(loader, sizeof(loader), "%s/kvctl", folder);
-	snprintf(program, sizeof(program), "%s/kvctl.bin", folder);
+	folder = dirname(own);
+	/* Both files are named kvctl, for ps and pkill. */
+	snprintf(
+	    loader, sizeof(loader), "%s/../lib/kvctl/loader/kvctl", folder);
+	snprintf(program, sizeof(program), "%s/../lib/kvctl/kvctl", folder);
+	/* The loader would split a literal path at each colon. */
 	memcpy(command,
-	    (char *[LOADER_WORDS]){
-		loader, "--library-path", folder, "--argv0", words[0], program},
+	    (char *[LOADER_WORDS]){loader, "--library-path", "$ORIGIN",
+		"--argv0", words[0], program},
 	    LOADER_WORDS * sizeof(*command));
 	memcpy(command + LOADER_WORDS, words + 1,
 	    (size_t)count * sizeof(*command));
