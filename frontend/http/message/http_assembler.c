@@ -1,7 +1,7 @@
 /*
  * A request passes through phases: the head, then a body of known size or in
  * chunks, and done. The callbacks of http_parser record where the target and
- * the fields of interest lie in the input. If the input ends before the request
+ * the fields of interest are in the input. If the input ends before the request
  * does, the head is copied, since the caller consumes that input. After a
  * refusal the assembler is broken and takes no more input.
  */
