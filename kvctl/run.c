@@ -334,7 +334,7 @@ kvctl_run(int argc, char **argv)
 	if (arguments_parse(argc, argv, &arguments, &err) != STATUS_OK)
 		return kvctl_say(
 		    EXIT_MISUSED, "%s; see kvctl --help", err.text);
-	code = run(&arguments);
+	code = kvctl_conclude(run(&arguments));
 	if (fflush(stdout) != 0 || ferror(stdout))
 		return kvctl_say(EXIT_NO_OUTPUT, "cannot write the output");
 	return code;

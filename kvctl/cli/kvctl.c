@@ -11,26 +11,74 @@
 
 #include <signal.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+static atomic_bool has_shortfall;
+
+PRINTF_LIKE(2, 0)
+static void
+say(const char *label, const char *format, va_list arguments)
+{
+	char *text;
+
+	progress_clear();
+	CHECK(vasprintf(&text, format, arguments) >= 0);
+	privacy_mask_logins(text);
+	fprintf(stderr, "kvctl: %s%s\n", label, text);
+	free(text);
+}
 
 enum exit_code
 kvctl_say(enum exit_code code, const char *format, ...)
 {
 	va_list arguments;
-	char *text;
-	int size;
 
-	progress_clear();
 	va_start(arguments, format);
-	size = vasprintf(&text, format, arguments);
+	say("", format, arguments);
 	va_end(arguments);
-	CHECK(size >= 0);
-	privacy_mask_logins(text);
-	fprintf(stderr, "kvctl: %s\n", text);
-	free(text);
 	return code;
+}
+
+void
+kvctl_note(const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	say("note: ", format, arguments);
+	va_end(arguments);
+}
+
+void
+kvctl_warn(const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	say("warning: ", format, arguments);
+	va_end(arguments);
+}
+
+void
+kvctl_shortfall(const char *format, ...)
+{
+	va_list arguments;
+
+	has_shortfall = true;
+	va_start(arguments, format);
+	say("incomplete: ", format, arguments);
+	va_end(arguments);
+}
+
+enum exit_code
+kvctl_conclude(enum exit_code code)
+{
+	return atomic_exchange(&has_shortfall, false) && code == EXIT_DONE
+	    ? EXIT_INCOMPLETE
+	    : code;
 }
 
 void
@@ -187,6 +235,5 @@ kvctl_say_notes(struct slice lines)
 	struct slice line;
 
 	while (text_cut(&lines, '\n', &line))
-		(void)kvctl_say(EXIT_DONE, "note: %.*s", (int)line.size,
-		    (const char *)line.data);
+		kvctl_note("%.*s", (int)line.size, (const char *)line.data);
 }

@@ -27,6 +27,7 @@ enum exit_code {
 	EXIT_REFUSED = 2,
 	EXIT_UNREACHABLE = 3,
 	EXIT_OUTCOME_UNKNOWN = 4,
+	EXIT_INCOMPLETE = 5, /* set by kvctl_shortfall() */
 	EXIT_MISUSED = 64, /* EX_USAGE */
 	EXIT_NO_OUTPUT = 74, /* EX_IOERR */
 };
@@ -67,6 +68,21 @@ enum exit_code kvctl_run(int argc, char **argv);
 /* Writes "kvctl: " and the text as a line to stderr; returns the code. */
 enum exit_code
 kvctl_say(enum exit_code code, const char *format, ...) PRINTF_LIKE(2, 3);
+
+/* Writes "note: " and the text, which only informs. */
+void kvctl_note(const char *format, ...) PRINTF_LIKE(1, 2);
+
+/* Writes "warning: " and the text: a risk, although the request is met. */
+void kvctl_warn(const char *format, ...) PRINTF_LIKE(1, 2);
+
+/*
+ * Writes "incomplete: " and the text, which says how the result differs from
+ * the request. The verb may continue, but kvctl no longer exits with 0.
+ */
+void kvctl_shortfall(const char *format, ...) PRINTF_LIKE(1, 2);
+
+/* Returns the exit code for a verb's `code`, and forgets its shortfalls. */
+enum exit_code kvctl_conclude(enum exit_code code);
 
 /* Writes each line as a note. */
 void kvctl_say_notes(struct slice lines);

@@ -136,6 +136,8 @@ const char verb_exit_codes[] =
     "  4   outcome unknown: the change may or may not have been applied, or "
     "was\n"
     "      applied in part\n"
+    "  5   incomplete: a result was kept, but it differs from the request;\n"
+    "      the lines with \"incomplete:\" say how\n"
     "  64  invalid command line\n"
     "  74  cannot write the output\n";
 
