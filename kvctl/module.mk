@@ -1,6 +1,8 @@
 # The shared library would load libxml2 and ICU into every call of kvctl. The
 # linker drops the formats other than tar, and so needs none of their libraries.
-LIBARCHIVE := -l:libarchive.a -Wl,--gc-sections
+# The last flag keeps it from finding them among libcrypto's dependencies, and
+# failing: on Debian 13 those include zlib.
+LIBARCHIVE := -l:libarchive.a -Wl,--gc-sections -Wl,--allow-shlib-undefined
 $(call library,kvctl,\
     completion.c run.c \
     backup/backup_archive.c backup/backup_bucket.c backup/backup_create.c \
