@@ -169,7 +169,6 @@ syncs_before_replying(struct resp_call *call)
 	const struct settings *settings = call->server->settings;
 
 	return settings == NULL || is_clustered(call) ||
-
 	    settings_is(settings, CONFIG_JOURNAL_SYNC, "always");
 }
 
