@@ -22,6 +22,9 @@
 #define COMMAND_NAME_BYTES_MAX 63
 #define UNKNOWN_NAMES_MAX 1024
 
+/* Release 0.7.0 lacks `resetdbs`, and denies all keys by this rule instead. */
+#define STORED_RESETDBS "resetkeys"
+
 struct user *
 user_create(void)
 {
@@ -287,19 +290,62 @@ add_channels(struct user *user, struct slice rule, struct error *err)
 
 /* Databases */
 
-static enum status
-add_database(struct user *user, struct slice text, struct error *err)
+/* Adds the database to the bitmap. Returns false if `text` names none. */
+static bool
+mark_database(uint64_t *databases, struct slice text)
 {
 	int64_t number;
 
 	if (!decimal_parse(text, &number) || number < 0 ||
 	    number > DATABASE_MAX)
+		return false;
+	databases[number / 64] |= (uint64_t)1 << number % 64;
+	return true;
+}
+
+static void
+reset_databases(struct user *user, bool allows_all)
+{
+	memset(user->databases, 0, sizeof(user->databases));
+	user->has_all_databases = allows_all;
+}
+
+static bool
+has_no_database(const struct user *user)
+{
+	for (unsigned i = 0; i <= DATABASE_MAX; i++)
+		if (user_may_select(user, i))
+			return false;
+	return true;
+}
+
+static enum status
+add_database(struct user *user, struct slice text, struct error *err)
+{
+	if (!mark_database(user->databases, text))
 		return error_set(err, STATUS_INVALID,
 		    "db: requires a database number, up to %u", DATABASE_MAX);
-	if (user->has_all_databases)
-		memset(user->databases, 0, sizeof(user->databases));
 	user->has_all_databases = false;
-	user->databases[number / 64] |= (uint64_t)1 << number % 64;
+	return STATUS_OK;
+}
+
+static enum status
+replace_databases(struct user *user, struct slice list, struct error *err)
+{
+	uint64_t databases[USER_DATABASE_WORDS] = {0};
+	struct slice item;
+	bool has_more;
+
+	do {
+		has_more = text_cut(&list, ',', &item);
+		if (!mark_database(databases, item))
+			return error_set(err, STATUS_INVALID,
+			    "db= requires database numbers up to %u, separated "
+			    "by commas",
+			    DATABASE_MAX);
+	} while (has_more);
+	memcpy(user->databases, databases, sizeof(databases));
+	user->has_all_databases = false;
 	return STATUS_OK;
 }
 
@@ -433,8 +479,9 @@ apply_word(struct user *user, struct slice rule)
 		user->needs_no_password = slice_is_word(rule, "nopass");
 	} else if (slice_is_word(rule, "resetkeys")) {
 		drop_keys(user);
-	} else if (slice_is_word(rule, "alldbs")) {
-		user->has_all_databases = true;
+	} else if (slice_is_word(rule, "alldbs") ||
+	    slice_is_word(rule, "resetdbs")) {
+		reset_databases(user, slice_is_word(rule, "alldbs"));
 	} else if (slice_is_word(rule, "allchannels") ||
 	    slice_is_word(rule, "resetchannels")) {
 		drop_channels(user);
@@ -477,6 +524,8 @@ user_apply(struct user *user, struct slice rule, struct error *err)
 	}
 	if (rule.size > 3 && slice_is_word(slice_of(rule.data, 3), "db:"))
 		return add_database(user, text_behind(rule, 3), err);
+	if (rule.size >= 3 && slice_is_word(slice_of(rule.data, 3), "db="))
+		return replace_databases(user, text_behind(rule, 3), err);
 	return error_set(err, STATUS_INVALID, "Syntax error");
 }
 
@@ -503,8 +552,9 @@ user_describe_key(const struct key_rule *key, char end, struct buffer *out)
 	add_pattern(out, fronts[key->uses], key, end);
 }
 
-void
-user_describe_keys(const struct user *user, char end, struct buffer *out)
+static void
+describe_keys(
+    const struct user *user, bool is_stored, char end, struct buffer *out)
 {
 	if (user->has_all_keys)
 		buffer_printf(out, "~*%c", end);
@@ -513,6 +563,19 @@ user_describe_keys(const struct user *user, char end, struct buffer *out)
 	for (unsigned i = 0; i <= DATABASE_MAX && !user->has_all_databases; i++)
 		if (user_may_select(user, i))
 			buffer_printf(out, "db:%u%c", i, end);
+	if (!has_no_database(user))
+		return;
+	if (is_stored)
+		buffer_printf(out, "db:%u%c" STORED_RESETDBS "%c", DATABASE_MAX,
+		    end, end);
+	else
+		buffer_printf(out, "resetdbs%c", end);
+}
+
+void
+user_describe_keys(const struct user *user, char end, struct buffer *out)
+{
+	describe_keys(user, false, end, out);
 }
 
 void
@@ -525,12 +588,13 @@ user_describe_channels(const struct user *user, char end, struct buffer *out)
 }
 
 static void
-describe_without_commands(const struct user *user, char end, struct buffer *out)
+describe_without_commands(
+    const struct user *user, bool is_stored, char end, struct buffer *out)
 {
 	buffer_printf(out, "%s%c", user->is_on ? "on" : "off", end);
 	if (user->needs_no_password)
 		buffer_printf(out, "nopass%c", end);
-	user_describe_keys(user, end, out);
+	describe_keys(user, is_stored, end, out);
 	if (!user->has_all_channels)
 		buffer_printf(out, "resetchannels%c", end);
 	user_describe_channels(user, end, out);
@@ -542,7 +606,7 @@ user_describe(const struct user *user, char end, struct buffer *out)
 	struct slice rest = buffer_slice(&user->command_rules);
 	struct slice rule;
 
-	describe_without_commands(user, end, out);
+	describe_without_commands(user, false, end, out);
 	while (text_cut_word(&rest, &rule))
 		buffer_printf(out, "%.*s%c", (int)rule.size,
 		    (const char *)rule.data, end);
@@ -555,7 +619,7 @@ user_encode(const struct user *user, struct buffer *out)
 	struct buffer secrets = {0};
 	uint8_t format = FORMAT_MIN;
 
-	describe_without_commands(user, '\0', &rules);
+	describe_without_commands(user, true, '\0', &rules);
 	/* Release 0.7.0 ignores a repeated rule or secret. */
 	if (user->admits_other_hosts)
 		buffer_printf(&rules, "nopass%c", '\0');
@@ -600,6 +664,10 @@ apply_stored(struct user *user, struct slice rules, struct error *err)
 
 		if (user->needs_no_password && slice_is_word(rule, "nopass")) {
 			user->admits_other_hosts = true;
+			continue;
+		}
+		if (slice_is_word(rule, STORED_RESETDBS)) {
+			reset_databases(user, false);
 			continue;
 		}
 		if (!is_command_rule(rule)) {

@@ -4,9 +4,10 @@
  *
  * The rules are those of ACL SETUSER in Redis 7.0, with these differences. A
  * key or channel pattern is either a literal name or a prefix followed by *;
- * other patterns are refused. "db:N" allows a database, and without such a rule
- * all are allowed. Selectors are refused, and so are rules on a command's first
- * argument (+select|0).
+ * other patterns are refused. A new user may use all databases. "db=N,M",
+ * "alldbs" and "resetdbs" replace that set, as in Valkey 9.1, and "db:N" adds
+ * to a limited set, or begins one. Selectors are refused, and so are rules on a
+ * command's first argument (+select|0).
  *
  * Ownership  A user owns all its data. Borrowed data is valid until the user
  *            changes.
@@ -28,6 +29,7 @@
 #define USER_NAME_BYTES_MAX 64u
 #define USER_RULES_MAX 4096u
 #define USER_RULE_BYTES_MAX 4096u
+#define USER_DATABASE_WORDS 4u
 
 #define USER_NO_SECRET \
 	"The password you are trying to remove from the user does not exist"
@@ -62,7 +64,7 @@ struct user {
 	struct key_rule *keys;
 	size_t key_count;
 	bool has_all_keys; /* for every use */
-	uint64_t databases[4];
+	uint64_t databases[USER_DATABASE_WORDS]; /* empty if it has all */
 	bool has_all_databases;
 	struct key_rule *channels;
 	size_t channel_count;

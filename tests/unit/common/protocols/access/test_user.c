@@ -3,6 +3,8 @@
 #include "common/protocols/access/user.h"
 #include "tests/support/suite.h"
 
+#define BAD_DATABASES \
+	"db= requires database numbers up to 254, separated by commas"
 #define SECRET                              \
 	"#30c952fab122c3f9759f02a6d95c3758" \
 	"b246b4fee239957b2d4fee46e26170c4"
@@ -86,6 +88,12 @@ rules_are_those_of_redis(void)
 	    {"on nopass ~* +@all reset", "off resetchannels -@all"},
 	    {"db:1 db:12", "off db:1 db:12 resetchannels -@all"},
 	    {"db:1 alldbs", "off resetchannels -@all"},
+	    {"db:1 alldbs db:2", "off db:2 resetchannels -@all"},
+	    {"DB=254,0,0", "off db:0 db:254 resetchannels -@all"},
+	    {"db=1,2 db=3 db:4", "off db:3 db:4 resetchannels -@all"},
+	    {"~* db=1 resetdbs", "off ~* resetdbs resetchannels -@all"},
+	    {"resetdbs db:1", "off db:1 resetchannels -@all"},
+	    {"resetdbs reset", "off resetchannels -@all"},
 	    {"&a* &b", "off resetchannels &a* &b -@all"},
 	    {"&a* &* resetchannels &b", "off resetchannels &b -@all"},
 	    {SECRET " nopass", "off nopass resetchannels -@all"},
@@ -123,6 +131,12 @@ wrong_rules_say_what_is_wrong_and_change_nothing(void)
 	    {"!1a2b3c4d", USER_NO_SECRET},
 	    {"db:255", "db: requires a database number, up to 254"},
 	    {"db:-1", "db: requires a database number, up to 254"},
+	    {"db=", BAD_DATABASES},
+	    {"db=1,", BAD_DATABASES},
+	    {"db=,1", BAD_DATABASES},
+	    {"db=1,,2", BAD_DATABASES},
+	    {"db=1,255", BAD_DATABASES},
+	    {"db=1x", BAD_DATABASES},
 	    {"~a*b", "a pattern must be a key, or a key prefix followed by *"},
 	    {"~a?", "a pattern must be a key, or a key prefix followed by *"},
 	};
@@ -250,7 +264,7 @@ users_come_back_from_the_store(void)
 	static const char *const rules[] = {"on", "off", "nopass", (SECRET),
 	    "~*", "resetkeys", "~a b*", "%R~\xff*", "%W~k", "+@all", "-@write",
 	    "+get", "-acl", "+acl|whoami", "db:0", "db:254", "allchannels",
-	    "resetchannels", "&a*", "&b"};
+	    "resetchannels", "&a*", "&b", "resetdbs", "db=1,2", "alldbs"};
 	struct rng rng = {suite_seed()};
 	struct error err;
 
