@@ -125,9 +125,8 @@ backup_archive_note_newer(const char *backup)
 	free(path);
 	time_text_format(write_ms, first);
 	if (write_ms > 0)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: the archive has newer writes, from %s on, which "
-		    "this restore leaves out; --until now includes them",
+		kvctl_note("the archive has newer writes, from %s on, which "
+			   "this restore leaves out; --until now includes them",
 		    first);
 }
 
@@ -291,9 +290,7 @@ read_timeline(struct log_run *run, const struct archive_timeline *timeline,
 
 	while (status == STATUS_CORRUPT) {
 		if (!run->is_noting)
-			fprintf(stderr,
-			    "kvctl: note: the archive has a gap: %s\n",
-			    err->text);
+			kvctl_note("the archive has a gap: %s", err->text);
 		if (!pass_gap(run, backup))
 			return STATUS_OK;
 		status = archive_read_on(backup, &source, on_batch, run, err);

@@ -28,7 +28,6 @@ backup_report_created(const struct kvctl *kvctl,
 void
 backup_report_stale(void)
 {
-	(void)kvctl_say(EXIT_DONE,
-	    "warning: this backup was made without a leader, and may lack "
-	    "writes that were acknowledged before its time");
+	kvctl_warn("this backup was made without a leader, and may lack "
+		   "writes that were acknowledged before its time");
 }

@@ -131,9 +131,8 @@ backup_source_note(const struct backup_source *source, struct error *err)
 	    text, sizeof(text), "%012" PRIu64 "\n", source->made_ms / 1000);
 
 	if (backup_source_is_stale(source)) {
-		(void)kvctl_say(EXIT_DONE,
-		    "warning: the backup was made, but %s",
-		    source->staleness.text);
+		kvctl_warn(
+		    "the backup was made, but %s", source->staleness.text);
 		return STATUS_OK;
 	}
 	if (pwrite(source->note, text, (size_t)size, 0) != size ||
@@ -150,7 +149,7 @@ backup_source_close(struct backup_source *source)
 	struct error err;
 
 	if (file_tree_remove(source->checkpoint, &err) != STATUS_OK)
-		fprintf(stderr, "kvctl: note: %s\n", err.text);
+		kvctl_note("%s", err.text);
 	provenance_deinit(&source->provenance);
 	close(source->note);
 }

@@ -114,9 +114,8 @@ backup_tracking_name(
 static void
 note_untracked(const struct error *err)
 {
-	(void)kvctl_say(EXIT_DONE,
-	    "note: the node's status will not reflect this target: %s",
-	    err->text);
+	kvctl_note(
+	    "the node's status will not reflect this target: %s", err->text);
 }
 
 static void

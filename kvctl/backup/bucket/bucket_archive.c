@@ -73,8 +73,7 @@ bucket_archive_download_all(struct s3_client *client,
 		if (only != NULL && timeline != own)
 			continue;
 		if (timeline->segments.damage.code != STATUS_OK)
-			(void)kvctl_say(EXIT_DONE, "note: %s",
-			    timeline->segments.damage.text);
+			kvctl_note("%s", timeline->segments.damage.text);
 		path_join(directory, archive, timeline->place.name);
 		status = timeline_download_all(timeline,
 		    timeline == own && only == NULL
@@ -163,9 +162,8 @@ note_gap(const struct timeline_scan *scan)
 	struct error gap;
 
 	if (broken != CHAIN_NONE && !timeline_scan_explain(scan, broken, &gap))
-		(void)kvctl_say(EXIT_DONE,
-		    "note: this backup cannot be rolled forward to the last "
-		    "uploaded write: %s",
+		kvctl_note("this backup cannot be rolled forward to the last "
+			   "uploaded write: %s",
 		    gap.text);
 }
 

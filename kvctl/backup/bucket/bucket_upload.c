@@ -195,9 +195,8 @@ store_parts(struct upload_run *run, struct s3_client *client, struct file *from,
 		    size_max > PART_BYTES_SMALL) {
 			if (atomic_exchange(&run->part_bytes,
 				PART_BYTES_SMALL) != PART_BYTES_SMALL)
-				(void)kvctl_say(EXIT_DONE,
-				    "note: %s; continuing with --part-size "
-				    "512KiB",
+				kvctl_note("%s; continuing with --part-size "
+					   "512KiB",
 				    err->text);
 			continue;
 		}

@@ -172,12 +172,11 @@ check_break(struct download *download, size_t index, uint64_t *end_ms,
 		(void)timeline_scan_explain(scan, index, &cause);
 	time_text_format(*end_ms, end);
 	if (download->until_ms <= *end_ms) {
-		(void)kvctl_say(EXIT_DONE,
-		    "note: this backup cannot be rolled forward past %s: %s",
+		kvctl_note("this backup cannot be rolled forward past %s: %s",
 		    end, cause.text);
 		return STATUS_OK;
 	}
-	(void)kvctl_say(EXIT_DONE, "note: %s", cause.text);
+	kvctl_note("%s", cause.text);
 	return *end_ms > 0
 	    ? error_set(err, STATUS_CORRUPT,
 		  "the archive lacks writes from before the requested time; "
@@ -264,8 +263,7 @@ download_all(struct download *download, struct error *err)
 			download->rebuild.number == 0, err) != STATUS_OK)
 			return err->code;
 		if (download->has_new_damage)
-			(void)kvctl_say(
-			    EXIT_DONE, "note: %s", download->damage.text);
+			kvctl_note("%s", download->damage.text);
 	} while (download->has_new_damage || pass_break(chain, &position));
 	return download->rebuild.number > 0
 	    ? write_notes(download, piece_chain_end_ms(chain), err)

@@ -131,8 +131,7 @@ rename_timeline(
 	    replace_note(upload->path, RENAMED_NAME, now_s, err) != STATUS_OK)
 		return err->code;
 	backup_name(now_s * 1000, name);
-	(void)kvctl_say(EXIT_DONE,
-	    "note: timeline %s in the bucket %s; continuing in timeline %s",
+	kvctl_note("timeline %s in the bucket %s; continuing in timeline %s",
 	    upload->place.name, reason, name);
 	memcpy(upload->place.name, name, BACKUP_NAME_BYTES);
 	upload->is_loaded = false;

@@ -91,8 +91,8 @@ prune_backups(const struct follow_backup *job, struct error *err)
 	survey_begin(&survey);
 	status = place_bucket_add(&survey, client, job->store_id, NULL, err);
 	if (status == STATUS_OK && has_other_node(job, &survey))
-		(void)kvctl_say(EXIT_DONE,
-		    "note: not pruning, because another copy of this store "
+		kvctl_note(
+		    "not pruning, because another copy of this store "
 		    "has recently uploaded to %s; give each running node its "
 		    "own prefix",
 		    survey.places[0]->url);

@@ -48,7 +48,7 @@ backup_tar_remove(const struct backup_tar *tar)
 	struct error err;
 
 	if (file_tree_remove(tar->directory, &err) != STATUS_OK)
-		(void)kvctl_say(EXIT_DONE, "note: %s", err.text);
+		kvctl_note("%s", err.text);
 }
 
 /* Skips the directories around the backups, as of an absolute path. */

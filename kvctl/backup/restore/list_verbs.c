@@ -85,7 +85,7 @@ print_backup(const struct listing *listing, struct survey_backup *backup,
 	if (backup->entry.is_closed ||
 	    (backup->place->bucket != NULL &&
 		backup->problem.code != STATUS_OK)) {
-		(void)kvctl_say(EXIT_DONE, "note: %s", backup->problem.text);
+		kvctl_note("%s", backup->problem.text);
 		return STATUS_OK;
 	}
 	if (survey_measure(backup, &size, err) != STATUS_OK ||
@@ -95,8 +95,8 @@ print_backup(const struct listing *listing, struct survey_backup *backup,
 	if (loss.code == STATUS_OK)
 		return STATUS_OK;
 	backup->problem = loss;
-	(void)kvctl_say(EXIT_DONE, "note: backup %s cannot be restored: %s",
-	    backup->entry.name, loss.text);
+	kvctl_note(
+	    "backup %s cannot be restored: %s", backup->entry.name, loss.text);
 	return STATUS_OK;
 }
 
@@ -119,7 +119,7 @@ print_range(const struct survey_backup *backup,
 	    reach->end_ms != printed->end_ms;
 
 	if (is_new_problem && reach->is_loss)
-		(void)kvctl_say(EXIT_DONE, "note: %s", reach->problem.text);
+		kvctl_note("%s", reach->problem.text);
 	time_text_format(reach->end_ms, end);
 	if (has_range) {
 		printf("any moment from %s to %s\n", backup->entry.name, end);
@@ -231,7 +231,7 @@ print_set(const struct listing *listing, const struct survey_set *set)
 	}
 	return loss.code == STATUS_OK
 	    ? EXIT_DONE
-	    : kvctl_say(EXIT_DAMAGED, "note: backup %s cannot be restored: %s",
+	    : kvctl_say(EXIT_DAMAGED, "backup %s cannot be restored: %s",
 		  set->name, loss.text);
 }
 
@@ -311,9 +311,10 @@ print_survey(struct listing *listing)
 		return kvctl_say(EXIT_REFUSED, "there is no directory %s",
 		    listing->kvctl->words[0]);
 	if (survey->name[0] != '\0' ||
-	    (survey->place_count == 0 && survey->set_count == 0))
-		return kvctl_say(EXIT_DONE, "note: %s contains no backup",
-		    listing->kvctl->words[0]);
+	    (survey->place_count == 0 && survey->set_count == 0)) {
+		kvctl_note("%s contains no backup", listing->kvctl->words[0]);
+		return EXIT_DONE;
+	}
 	/* Rows do not name their folder, so list only the URL's own, if any. */
 	for (size_t i = 0; i < survey->place_count; i++) {
 		struct place *place = survey->places[i];

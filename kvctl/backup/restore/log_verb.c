@@ -85,7 +85,7 @@ log_bucket(const struct kvctl *kvctl, const struct survey_backup *chosen)
 	else
 		code = kvctl_refuse(&err);
 	if (file_tree_remove(scratch, &err) != STATUS_OK)
-		(void)kvctl_say(EXIT_DONE, "note: %s", err.text);
+		kvctl_note("%s", err.text);
 	return code;
 }
 

@@ -136,8 +136,7 @@ prune_directory(const struct kvctl *kvctl, struct survey *survey,
 		    (backup->entry.is_closed && backup->entry.owner != 0))
 			continue;
 		if (backup->entry.is_closed) {
-			(void)kvctl_say(
-			    EXIT_DONE, "note: %s", backup->problem.text);
+			kvctl_note("%s", backup->problem.text);
 			*has_left = true;
 			continue;
 		}
@@ -170,9 +169,8 @@ run_in_directory(
 		status =
 		    prune_directory(kvctl, &survey, retention, &has_left, &err);
 	else if (status == STATUS_OK)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: %s itself contains no backup, and prune does not "
-		    "look beneath it",
+		kvctl_note("%s itself contains no backup, and prune does not "
+			   "look beneath it",
 		    folder);
 	survey_close(&survey);
 	if (status != STATUS_OK ||

@@ -49,9 +49,8 @@ note_own_writes(
 		    restored_ms, u64_min(last_ms, act->plan->until_ms - 1));
 	time_text_format(last_ms, last);
 	if (last_ms > restored_ms)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: the bucket has newer writes, up to %s, which this "
-		    "restore leaves out%s",
+		kvctl_note("the bucket has newer writes, up to %s, which this "
+			   "restore leaves out%s",
 		    last, act->has_moment ? "" : "; --until now includes them");
 	return restored_ms;
 }
@@ -68,9 +67,8 @@ note_other_timeline(const struct restore_act *act, const struct branch *own,
 
 	time_text_format(other->last_write_ms, last);
 	if (other->last_write_ms > (is_fork ? 0 : restored_ms))
-		(void)kvctl_say(EXIT_DONE,
-		    "note: timeline %s%s has writes up to %s, which this "
-		    "restore leaves out%s",
+		kvctl_note("timeline %s%s has writes up to %s, which this "
+			   "restore leaves out%s",
 		    other->timeline, is_fork ? ", of another node," : "", last,
 		    is_fork || act->has_moment ? ""
 					       : "; --until now includes them");
@@ -100,9 +98,8 @@ note_omitted(const struct restore_act *act, const struct restore_source *source)
 		backup_archive_note_newer(path);
 	} else if (problem->code != STATUS_OK &&
 	    problem->code != STATUS_NOT_FOUND) {
-		(void)kvctl_say(EXIT_DONE,
-		    "note: the bucket may have newer writes, which this "
-		    "restore leaves out: %s",
+		kvctl_note("the bucket may have newer writes, which this "
+			   "restore leaves out: %s",
 		    problem->text);
 	}
 }
@@ -190,7 +187,7 @@ verify_moment(const struct restore_act *act,
 	note_omitted(act, source);
 	status = roll_forward(act, source, &store, &rolled, err);
 	if (file_tree_remove(target, &failure) != STATUS_OK)
-		(void)kvctl_say(EXIT_DONE, "note: %s", failure.text);
+		kvctl_note("%s", failure.text);
 	if (status != STATUS_OK || !is_unreached(act, &rolled))
 		return status;
 	time_text_format(act->plan->last_ms, last);
@@ -223,8 +220,7 @@ restore_act_verify(
 	code = db_verbs_check(act->kvctl, path, DB_CHECK_WHOLE);
 	if ((code == EXIT_DONE || code == EXIT_DAMAGED) && !act->is_unpacked &&
 	    backup_damage_record(path, code == EXIT_DAMAGED, &err) != STATUS_OK)
-		(void)kvctl_say(
-		    EXIT_DONE, "note: cannot record the finding: %s", err.text);
+		kvctl_note("cannot record the finding: %s", err.text);
 	return code;
 }
 
@@ -283,8 +279,8 @@ note_root(const char *target)
 	struct stat info;
 
 	if (geteuid() == 0 && stat(target, &info) == 0 && info.st_uid == 0)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: %s is owned by root, so a server started on it runs "
+		kvctl_note(
+		    "%s is owned by root, so a server started on it runs "
 		    "as root; to run it as another user: chown -R USER: %s",
 		    target, target);
 }

@@ -146,9 +146,8 @@ make_plan(struct run *run, struct error *err)
 	if (status == STATUS_OK && run->kvctl->data_dir != NULL)
 		run->plan.last_ms = run->plan.due_ms = 0;
 	if (is_worth_waiting(run))
-		(void)kvctl_say(EXIT_DONE,
-		    "note: waiting up to %u s for the archive to reach that "
-		    "time",
+		kvctl_note("waiting up to %u s for the archive to reach that "
+			   "time",
 		    (unsigned)((run->plan.due_ms - run->survey.now_ms) / 1000 +
 			1));
 	while (is_worth_waiting(run)) {
@@ -173,11 +172,11 @@ print_notes(const struct run *run)
 	/* A time without a zone is easily meant otherwise. */
 	time_text_format(run->plan.until_ms, moment);
 	if (run->request.has_moment)
-		(void)kvctl_say(EXIT_DONE, "note: --until means %s", moment);
+		kvctl_note("--until means %s", moment);
 	kvctl_say_notes(buffer_slice(&run->plan.notes));
 	if (run->survey.has_unread_shards)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: %s also has the backups of shards; see kvctl backup "
+		kvctl_note(
+		    "%s also has the backups of shards; see kvctl backup "
 		    "list",
 		    run->survey.url);
 }

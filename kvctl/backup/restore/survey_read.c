@@ -245,8 +245,7 @@ walk_subfolder(
 	    walk->survey->place_count > count ||
 	    walk->folder_count > FOLDERS_MAX)
 		return status;
-	(void)kvctl_say(
-	    EXIT_DONE, "note: cannot look into %s: %s", url, err->text);
+	kvctl_note("cannot look into %s: %s", url, err->text);
 	return STATUS_OK;
 }
 
@@ -260,9 +259,8 @@ stop_walk(const struct walk *walk, struct error *err)
 		    "to the backups",
 		    walk->survey->url, FOLDERS_MAX);
 	if (walk->folder_count == FOLDERS_MAX + 1)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: %s has more than %d folders, and the rest were not "
-		    "searched for backups",
+		kvctl_note("%s has more than %d folders, and the rest were not "
+			   "searched for backups",
 		    walk->survey->url, FOLDERS_MAX);
 	return STATUS_OK;
 }
@@ -283,8 +281,7 @@ walk_below(struct walk *walk, const char *url, const struct folder *folder,
 		/* A mount has lost+found, which only root may read. */
 		if (walk->client == NULL && access(below, R_OK | X_OK) != 0) {
 			if (strcmp(name, "lost+found") != 0)
-				(void)kvctl_say(EXIT_DONE,
-				    "note: cannot look into %s: %s", below,
+				kvctl_note("cannot look into %s: %s", below,
 				    strerror(errno));
 			continue;
 		}

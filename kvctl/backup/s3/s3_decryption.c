@@ -53,7 +53,7 @@ accept_unencrypted(const struct download *download, struct error *err)
 		    "encryption, set " S3_UNENCRYPTED_VARIABLE "=true");
 	if (!atomic_exchange(&encryption->has_noted_unencrypted, true))
 		fprintf(stderr,
-		    "kvctl: note: reading objects that are not encrypted, such "
+		    "kvctl: reading objects that are not encrypted, such "
 		    "as %s\n",
 		    download->key);
 	return STATUS_OK;

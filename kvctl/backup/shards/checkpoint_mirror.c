@@ -192,7 +192,7 @@ remove_directory(const char *path, int lock)
 	struct error err;
 
 	if (file_tree_remove(path, &err) != STATUS_OK)
-		(void)kvctl_say(EXIT_DONE, "note: %s", err.text);
+		kvctl_note("%s", err.text);
 	if (lock >= 0)
 		close(lock);
 }

@@ -218,7 +218,7 @@ common_moment_open(const struct kvctl *kvctl, struct common_moment *out)
 		if (err.code != STATUS_CONFLICT || attempt == ATTEMPTS_MAX ||
 		    kvctl_is_interrupted())
 			return kvctl_fail(&err);
-		(void)kvctl_say(EXIT_DONE, "note: %s; trying again", err.text);
+		kvctl_note("%s; trying again", err.text);
 		common_moment_close(out);
 		sleep_ms(RETRY_MS);
 	}
@@ -247,9 +247,8 @@ common_moment_record(
 			    &store, kvctl, link, k, moment->token);
 			if (remote_store_call(&store, record, NULL, &err) !=
 			    STATUS_OK)
-				(void)kvctl_say(EXIT_DONE,
-				    "note: node %s of shard %u has not "
-				    "recorded the backup's time: %s",
+				kvctl_note("node %s of shard %u has not "
+					   "recorded the backup's time: %s",
 				    node->name, link->number, err.text);
 			remote_store_deinit(&store);
 		}
