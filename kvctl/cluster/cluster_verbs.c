@@ -226,38 +226,65 @@ kvctl_cluster_remove(const struct kvctl *kvctl)
 	    "is no longer a member; stop it if it is still running");
 }
 
-/*
- * Waits for a node that may have been started a moment ago. OK, with the
- * status that has it, or a member of that name that is up; the caller releases
- * it.
- */
-static enum status
-await_stranger(const struct kvctl *kvctl, const char *name, json_t **status,
-    struct error *err)
+/* Returns the node that waits under this name, or a member that is up. */
+static const json_t *
+find_candidate(const json_t *status, const char *name)
 {
-	const json_t *member = NULL;
+	const json_t *joining =
+	    cluster_find(json_object_get(status, "strangers"), name);
+	const json_t *member =
+	    cluster_find(json_object_get(status, "members"), name);
 
+	if (joining != NULL)
+		return joining;
+	return field_is_true(member, "up") ? member : NULL;
+}
+
+/* A node that the command line names, and the address for its peers. */
+struct addition {
+	char name[CLUSTER_NAME_BYTES_MAX + 1];
+	const char *given_address; /* "": the one that it advertises */
+	json_t *status; /* owns the next two */
+	const json_t *node;
+	const char *address;
+};
+
+/* Returns NOT_FOUND if the status or the leader does not have the node. */
+static enum status
+try_add(const struct kvctl *kvctl, struct addition *add, struct error *err)
+{
+	json_decref(add->status);
+	add->status = cluster_ask_status(kvctl, err);
+	if (add->status == NULL)
+		return err->code;
+	add->node = find_candidate(add->status, add->name);
+	if (add->node == NULL)
+		return STATUS_NOT_FOUND;
+	add->address = add->given_address[0] != '\0'
+	    ? add->given_address
+	    : field_text(add->node, "address");
+	if (cluster_check_data(add->status, add->node, err) != STATUS_OK)
+		return err->code;
+	return cluster_ask(kvctl, CLUSTER_ADD, add->node, add->address, err);
+}
+
+/* Waits for a node that may have been started a moment ago. */
+static enum status
+add_node(const struct kvctl *kvctl, struct addition *add, struct error *err)
+{
 	for (unsigned round = 0; round < STRANGER_ROUNDS; round++) {
-		if (round > 0)
-			sleep_ms(CLUSTER_POLL_MS);
-		*status = cluster_ask_status(kvctl, err);
-		if (*status == NULL)
-			return err->code;
-		member =
-		    cluster_find(json_object_get(*status, "members"), name);
-		if (cluster_find(json_object_get(*status, "strangers"), name) !=
-			NULL ||
-		    (member != NULL && field_is_true(member, "up")))
-			return STATUS_OK;
-		json_decref(*status);
+		enum status status = try_add(kvctl, add, err);
+
+		if (status != STATUS_NOT_FOUND)
+			return status;
+		sleep_ms(CLUSTER_POLL_MS);
 	}
-	*status = NULL;
 	return error_set(err, STATUS_NOT_FOUND,
 	    "no node named \"%.64s\" is waiting to join; start this "
 	    "release with -node-id %.64s, an empty -data-dir, "
 	    "-replication-addr, "
 	    "-peers that lists members, and their password",
-	    name, name);
+	    add->name, add->name);
 }
 
 /* Until it is up to date and votes, or the time is over. */
@@ -285,34 +312,23 @@ kvctl_cluster_add(const struct kvctl *kvctl)
 {
 	const char *word = kvctl->words[0];
 	size_t size = strcspn(word, "=");
-	const char *address = word[size] == '=' ? word + size + 1 : "";
-	char name[CLUSTER_NAME_BYTES_MAX + 1];
-	const json_t *node;
-	json_t *status;
-	struct error err;
+	bool is_voter = arguments_has(kvctl->arguments, OPTION_VOTER);
+	struct addition add = {
+	    .given_address = word[size] == '=' ? word + size + 1 : ""};
 	enum exit_code code = EXIT_DONE;
+	struct error err;
 
-	snprintf(name, sizeof(name), "%.*s", (int)size, word);
-	if (await_stranger(kvctl, name, &status, &err) != STATUS_OK)
-		return kvctl_fail(&err);
-	/* One that is a member already is asked for again, which is no harm. */
-	node = cluster_find(json_object_get(status, "strangers"), name);
-	if (node == NULL)
-		node = cluster_find(json_object_get(status, "members"), name);
-	else if (address[0] == '\0')
-		address = field_text(node, "address");
-	if (cluster_check_data(status, node, &err) != STATUS_OK ||
-	    cluster_ask(kvctl, CLUSTER_ADD, node, address, &err) != STATUS_OK ||
-	    (arguments_has(kvctl->arguments, OPTION_VOTER) &&
-		promote_later(kvctl, node, &err) != STATUS_OK))
+	snprintf(add.name, sizeof(add.name), "%.*s", (int)size, word);
+	if (add_node(kvctl, &add, &err) != STATUS_OK ||
+	    (is_voter && promote_later(kvctl, add.node, &err) != STATUS_OK))
 		code = kvctl_fail(&err);
 	else if (!kvctl->is_json)
-		printf("%s%s%s is a member%s\n", name,
-		    address[0] != '\0' ? " at " : "", address,
-		    arguments_has(kvctl->arguments, OPTION_VOTER)
+		printf("%s%s%s is a member%s\n", add.name,
+		    add.address[0] != '\0' ? " at " : "", add.address,
+		    is_voter
 			? " and a voter"
 			: "; kvctl cluster status shows when it has caught up");
-	json_decref(status);
+	json_decref(add.status);
 	return code;
 }
 

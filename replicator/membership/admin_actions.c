@@ -109,34 +109,50 @@ hand_over(struct replicator *replicator, struct error *err)
 	    "the node is the leader, and is transferring leadership first");
 }
 
-/* One that could not apply what the log has would never be of use. */
+static const struct stranger *
+find_joining_node(const struct replicator *replicator, uint64_t id)
+{
+	const struct stranger *node;
+
+	for (size_t i = 0; (node = replicator_stranger(replicator, i)) != NULL;
+	     i++)
+		if (node->id == id)
+			return node;
+	return NULL;
+}
+
+/*
+ * The caller has the id from an earlier status, and the node may have been
+ * removed since. A node that cannot apply the log would never be of use.
+ */
 static enum status
-check_release(const struct admin_actions *actions,
+check_addition(const struct admin_actions *actions,
     const struct cluster_request *request, struct error *err)
 {
-	const struct stranger *stranger;
+	const struct stranger *node =
+	    find_joining_node(actions->replicator, request->id);
+	struct replicator_member member;
 
-	for (size_t i = 0;
-	     (stranger = replicator_stranger(actions->replicator, i)) != NULL;
-	     i++) {
-		if (stranger->id != request->id)
-			continue;
-		if (version_is_too_old(stranger->software))
-			return error_set(err, STATUS_CONFLICT,
-			    "%s " VERSION_TOO_OLD_TEXT, request->name,
-			    stranger->software);
-		if (stranger->is_plaintext)
-			return error_set(err, STATUS_CONFLICT,
-			    "%s runs %s, which cannot authenticate itself: "
-			    "upgrade it to this release first",
-			    request->name, stranger->software);
-		if ((writes_features(actions->writes) &
-			~hello_release_features(stranger->software)) != 0)
-			return error_set(err, STATUS_CONFLICT,
-			    "%s runs an older release, which cannot apply this "
-			    "cluster's data: upgrade it to this release first",
-			    request->name);
-	}
+	if (node == NULL)
+		return replicator_find_member(
+			   actions->replicator, request->id, &member)
+		    ? STATUS_OK
+		    : error_set(err, STATUS_NOT_FOUND,
+			  "%s is not waiting to join", request->name);
+	if (version_is_too_old(node->software))
+		return error_set(err, STATUS_CONFLICT,
+		    "%s " VERSION_TOO_OLD_TEXT, request->name, node->software);
+	if (node->is_plaintext)
+		return error_set(err, STATUS_CONFLICT,
+		    "%s runs %s, which cannot authenticate itself: "
+		    "upgrade it to this release first",
+		    request->name, node->software);
+	if ((writes_features(actions->writes) &
+		~hello_release_features(node->software)) != 0)
+		return error_set(err, STATUS_CONFLICT,
+		    "%s runs an older release, which cannot apply this "
+		    "cluster's data: upgrade it to this release first",
+		    request->name);
 	return STATUS_OK;
 }
 
@@ -168,7 +184,7 @@ change(const struct admin_actions *actions,
 		return error_set(
 		    err, STATUS_NOT_LEADER, "another node is now the leader");
 	if (request->verb == CLUSTER_ADD &&
-	    check_release(actions, request, err) != STATUS_OK)
+	    check_addition(actions, request, err) != STATUS_OK)
 		return err->code;
 	admin_actions_view(replicator, status, &view);
 	plan = change_plan(&view, request, &next, err);

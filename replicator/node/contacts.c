@@ -261,18 +261,6 @@ replicator_relist(
 	return status;
 }
 
-/* If it goes again and still asks, that is to be heard anew. */
-static void
-forget_strangers_taken_in(struct replicator *replicator)
-{
-	for (size_t i = 0; i < STRANGERS_MAX; i++) {
-		struct stranger *stranger = &replicator->strangers[i];
-
-		if (network_member(replicator, stranger->id) != NULL)
-			*stranger = (struct stranger){0};
-	}
-}
-
 void
 contacts_update(struct replicator *replicator)
 {
@@ -280,7 +268,11 @@ contacts_update(struct replicator *replicator)
 	    core_configuration(replicator->core);
 	uint64_t index = core_configuration_index(replicator->core);
 
-	forget_strangers_taken_in(replicator);
+	/*
+	 * A request to join may be from before its sender was added, and must
+	 * not outlive a removal. Nodes that still wait repeat theirs.
+	 */
+	memset(replicator->strangers, 0, sizeof(replicator->strangers));
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
 		struct contact *contact = &replicator->contacts[i];
 		const struct server *server;
