@@ -15,20 +15,22 @@
 #include "kvctl/connect/node_client.h"
 #include "kvctl/shard/shard_change.h"
 #include "kvctl/shard/shard_link.h"
+#include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
 
 #define KEY_BYTES sizeof(LIMIT_KEY_PREFIX MAXMEMORY_POLICY_NAME)
 
-static bool
-is_shared(const struct kvctl *kvctl)
-{
-	return strcmp(kvctl->words[0], MAXMEMORY_NAME) == 0;
-}
+/* The number of attempts at a change that conflicts with another client's. */
+#define TRIES 5
 
 struct limit_change {
+	bool is_shared; /* it concerns maxmemory */
 	uint8_t database; /* 0 for maxmemory */
-	struct frame_request batch;
+	char key[KEY_BYTES];
+	const struct size_limit *limit; /* NULL: the limit is removed */
+	bool keeps_policy;
+	unsigned inherited_policy; /* from maxmemory; else noeviction */
 };
 
 /* Fails if the node does not have the database. Only shard 1 can say that. */
@@ -50,18 +52,9 @@ check_database(struct shard_change *spread, const struct shard_link *link,
 	return node_client_call(link->node, &empty_scan, &reply, err);
 }
 
-static enum status
-send_batch(struct shard_change *spread, const struct shard_link *link,
-    struct error *err)
-{
-	const struct limit_change *change = spread->context;
-	struct frame_reply reply;
-
-	return node_client_call(link->node, &change->batch, &reply, err);
-}
-
 static void
-add_write(struct buffer *list, const char *key, struct slice value)
+add_write(struct frame_request *batch, struct buffer *list, const char *key,
+    struct slice value)
 {
 	const struct frame_request write = {
 	    .opcode = value.size > 0 ? FRAME_OPCODE_PUT : FRAME_OPCODE_DELETE,
@@ -69,113 +62,148 @@ add_write(struct buffer *list, const char *key, struct slice value)
 	    .value = value};
 
 	frame_list_add_command(list, &write);
+	batch->count++;
+	batch->list = buffer_slice(list);
 }
 
-/* Stores the limit, or deletes it if it is NULL. */
-static enum exit_code
-write_limit(const struct kvctl *kvctl, const struct size_limit *limit)
+/* Writes or deletes entries without reading them. */
+static enum status
+write_entries(const struct limit_change *change, struct node_client *node,
+    struct error *err)
 {
-	struct limit_change change = {.batch = {.opcode = FRAME_OPCODE_BATCH,
-					  .database = SYSTEM_DATABASE}};
-	struct shard_change spread = {
-	    .prepare = check_database, .apply = send_batch, .context = &change};
+	const struct size_limit *limit = change->limit;
+	struct frame_request batch = {
+	    .opcode = FRAME_OPCODE_BATCH, .database = SYSTEM_DATABASE};
 	char text[SIZE_LIMIT_TEXT_BYTES] = "";
 	struct buffer list = {0};
-	char key[KEY_BYTES];
-	enum exit_code code;
+	struct frame_reply reply;
+	enum status status;
+
+	if (limit != NULL && change->is_shared)
+		snprintf(text, sizeof(text), "%" PRIu64, limit->bytes);
+	else if (limit != NULL)
+		size_limit_format(*limit, text);
+	add_write(&batch, &list, change->key, slice_of_string(text));
+	if (change->is_shared && !change->keeps_policy)
+		add_write(&batch, &list, LIMIT_KEY_PREFIX MAXMEMORY_POLICY_NAME,
+		    limit != NULL ? eviction_policy_name(limit->policy)
+				  : SLICE_EMPTY);
+	status = node_client_call(node, &batch, &reply, err);
+	buffer_deinit(&list);
+	return status;
+}
+
+/*
+ * The entry of a database holds both its size and its policy. Returns CONFLICT
+ * after a concurrent change.
+ */
+static enum status
+try_resize(
+    struct limit_change *change, struct node_client *node, struct error *err)
+{
+	const struct frame_request info = {.opcode = FRAME_OPCODE_INFO};
+	/* After this read, a follower's INFO has all earlier changes too. */
+	struct frame_request request = {.opcode = FRAME_OPCODE_GET,
+	    .flags = FRAME_CONSISTENCY_QUORUM,
+	    .database = SYSTEM_DATABASE,
+	    .key = slice_of_string(change->key)};
+	struct size_limit limit = *change->limit;
+	struct size_limits limits = {0};
+	char text[SIZE_LIMIT_TEXT_BYTES];
+	struct frame_reply reply;
+	enum status status = node_client_call(node, &request, &reply, err);
+
+	if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+		return status;
+	request.opcode = FRAME_OPCODE_PUT;
+	request.flags =
+	    status == STATUS_OK ? FRAME_IF_SEQUENCE : FRAME_IF_ABSENT;
+	request.sequence = status == STATUS_OK ? reply.entry.sequence : 0;
+	if (node_client_call(node, &info, &reply, err) != STATUS_OK)
+		return err->code;
+	size_limits_set_list(&limits, frame_reply_info(&reply, "size_limits"));
+	limit.policy =
+	    limits.limits[size_limits_number(&limits, change->database)].policy;
+	if (!limits.has_own[change->database])
+		change->inherited_policy = limit.policy;
+	size_limit_format(limit, text);
+	request.value = slice_of_string(text);
+	return node_client_call(node, &request, &reply, err);
+}
+
+static enum status
+apply_change(struct shard_change *spread, const struct shard_link *link,
+    struct error *err)
+{
+	struct limit_change *change = spread->context;
+	enum status status = STATUS_CONFLICT;
+
+	if (change->is_shared || !change->keeps_policy)
+		return write_entries(change, link->node, err);
+	for (int i = 0; i < TRIES && status == STATUS_CONFLICT; i++)
+		status = try_resize(change, link->node, err);
+	return status;
+}
+
+static enum exit_code
+run_change(const struct kvctl *kvctl, struct limit_change *change)
+{
+	struct shard_change spread = {.prepare = check_database,
+	    .apply = apply_change,
+	    .context = change};
 	uint64_t database;
 	struct error err;
 
-	if (is_shared(kvctl)) {
-		if (limit != NULL)
-			snprintf(text, sizeof(text), "%" PRIu64, limit->bytes);
-		add_write(&list, LIMIT_KEY_PREFIX MAXMEMORY_NAME,
-		    slice_of_string(text));
-		add_write(&list, LIMIT_KEY_PREFIX MAXMEMORY_POLICY_NAME,
-		    limit != NULL ? eviction_policy_name(limit->policy)
-				  : SLICE_EMPTY);
-		change.batch.count = 2;
+	if (strcmp(kvctl->words[0], MAXMEMORY_NAME) == 0) {
+		change->is_shared = true;
+		snprintf(
+		    change->key, KEY_BYTES, LIMIT_KEY_PREFIX MAXMEMORY_NAME);
 	} else if (value_parse_count(kvctl->words[0], &database, &err) ==
 		STATUS_OK &&
 	    database < SYSTEM_DATABASE) {
-		change.database = (uint8_t)database;
-		snprintf(
-		    key, KEY_BYTES, LIMIT_KEY_PREFIX "%u", change.database);
-		if (limit != NULL)
-			size_limit_format(*limit, text);
-		add_write(&list, key, slice_of_string(text));
-		change.batch.count = 1;
+		change->database = (uint8_t)database;
+		snprintf(change->key, KEY_BYTES, LIMIT_KEY_PREFIX "%u",
+		    change->database);
 	} else {
 		return kvctl_say(EXIT_MISUSED,
 		    "\"%.40s\" is neither the number of a database nor "
 		    "\"" MAXMEMORY_NAME "\"",
 		    kvctl->words[0]);
 	}
-	change.batch.list = buffer_slice(&list);
-	code = shard_change_run(kvctl, &spread);
-	buffer_deinit(&list);
-	return code;
-}
-
-/* Reads the policy in force. */
-static enum exit_code
-read_policy(const struct kvctl *kvctl, unsigned *policy)
-{
-	const struct frame_request info = {.opcode = FRAME_OPCODE_INFO};
-	struct size_limits limits = {0};
-	unsigned number = SHARED_LIMIT;
-	struct frame_reply reply;
-	uint64_t database;
-	struct error err;
-	enum exit_code code = node_client_ask(kvctl, &info, &reply);
-
-	if (code != EXIT_DONE)
-		return code;
-	size_limits_set_list(&limits, frame_reply_info(&reply, "size_limits"));
-	if (value_parse_count(kvctl->words[0], &database, &err) == STATUS_OK &&
-	    database < SHARED_LIMIT)
-		number = size_limits_number(&limits, (unsigned)database);
-	*policy = limits.limits[number].policy;
-	return EXIT_DONE;
-}
-
-/* Sets a limit with the default policy, and reports a policy that it ends. */
-static enum exit_code
-write_size(const struct kvctl *kvctl, const struct size_limit *limit)
-{
-	unsigned policy = 0;
-	enum exit_code code = read_policy(kvctl, &policy);
-	struct slice name = eviction_policy_name(policy);
-
-	if (code == EXIT_DONE)
-		code = write_limit(kvctl, limit);
-	if (code != EXIT_DONE || policy == limit->policy)
-		return code;
-	return kvctl_say(EXIT_DONE,
-	    "note: the policy changed from %.*s to noeviction, the default; to "
-	    "keep it, run: kvctl limit set %s %s %.*s",
-	    (int)name.size, (const char *)name.data, kvctl->words[0],
-	    kvctl->words[1], (int)name.size, (const char *)name.data);
+	return shard_change_run(kvctl, &spread);
 }
 
 enum exit_code
 kvctl_limit_set(const struct kvctl *kvctl)
 {
+	const char *policy = kvctl->word_count > 2 ? kvctl->words[2] : NULL;
 	struct size_limit limit;
+	struct limit_change change = {
+	    .limit = &limit, .keeps_policy = policy == NULL};
+	struct slice inherited;
+	enum exit_code code;
 	struct error err;
 
-	if (config_parse_size_limit(kvctl->words[1],
-		kvctl->word_count > 2 ? kvctl->words[2] : NULL, &limit,
-		&err) != STATUS_OK)
+	if (config_parse_size_limit(kvctl->words[1], policy, &limit, &err) !=
+	    STATUS_OK)
 		return kvctl_say(EXIT_MISUSED, "%s", err.text);
-	return kvctl->word_count > 2 ? write_limit(kvctl, &limit)
-				     : write_size(kvctl, &limit);
+	code = run_change(kvctl, &change);
+	inherited = eviction_policy_name(change.inherited_policy);
+	if (code == EXIT_DONE && limit.bytes > 0 &&
+	    eviction_of_policy(change.inherited_policy) != EVICT_NOTHING)
+		kvctl_note("database %u keeps the policy of " MAXMEMORY_NAME
+			   ", %.*s; for a quota, add noeviction",
+		    change.database, (int)inherited.size,
+		    (const char *)inherited.data);
+	return code;
 }
 
 enum exit_code
 kvctl_limit_unset(const struct kvctl *kvctl)
 {
-	return write_limit(kvctl, NULL);
+	struct limit_change change = {0};
+
+	return run_change(kvctl, &change);
 }
 
 /* Status */
