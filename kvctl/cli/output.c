@@ -94,6 +94,14 @@ output_escaped(struct slice bytes)
 	output_escaped_to(stdout, bytes);
 }
 
+const char *
+output_escape_string(struct buffer *memory, struct slice bytes)
+{
+	output_escape(memory, bytes);
+	buffer_append_byte(memory, '\0');
+	return (const char *)buffer_slice(memory).data;
+}
+
 void
 output_set(json_t *object, const char *name, struct slice bytes)
 {

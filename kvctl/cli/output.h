@@ -23,6 +23,9 @@ void output_escaped(struct slice bytes);
 void output_escaped_to(FILE *file, struct slice bytes);
 void output_escape(struct buffer *out, struct slice bytes);
 
+/* Like output_escape(), but returns a string that is borrowed from `memory`. */
+const char *output_escape_string(struct buffer *memory, struct slice bytes);
+
 /* Writes how that shows the first character, and returns the size of it. */
 #define OUTPUT_CHARACTER_BYTES 8
 size_t output_character(struct slice bytes, char out[OUTPUT_CHARACTER_BYTES]);

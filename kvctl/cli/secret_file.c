@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/codec/secret_line.h"
+#include "kvctl/cli/kvctl.h"
 
 #define BYTES_MAX 4096u
 
@@ -58,9 +59,8 @@ secret_file_read(
 		(void)tcsetattr(fd, TCSAFLUSH, &hidden);
 	} else if (!is_input && fstat(fd, &info) == 0 &&
 	    (info.st_mode & (S_IRGRP | S_IROTH)) != 0) {
-		fprintf(stderr,
-		    "kvctl: note: other users can read %s; restrict it with "
-		    "chmod 600\n",
+		kvctl_note("other users can read %s; restrict it with "
+			   "chmod 600",
 		    path);
 	}
 	status = read_all(fd, name, &file, err);

@@ -226,8 +226,7 @@ await_indexes(
 		    moment_ms() >= wait.advanced_ms + kvctl->timeout_ms;
 
 		if (is_stuck || moment_ms() >= note_ms) {
-			kvctl_say(EXIT_DONE,
-			    "waiting for the indexes of %s: %s", name,
+			kvctl_note("waiting for the indexes of %s: %s", name,
 			    reason.text);
 			note_ms = moment_ms() + NOTE_INTERVAL_MS;
 		}

@@ -3,10 +3,12 @@
 
 #include "common/base/arena.h"
 #include "common/base/mem.h"
+#include "common/base/word.h"
 #include "kvctl/cli/output.h"
 #include "kvctl/data/command_call.h"
 #include "kvctl/migrate/target/key_range.h"
 #include "kvctl/shard/shard_link.h"
+#include "kvctl/shard/shard_selection.h"
 #include "common/protocols/resp/reply_json.h"
 #include "common/protocols/resp/resp_reply.h"
 
@@ -50,22 +52,62 @@ print_reply(const struct kvctl *kvctl, struct slice reply)
 						     : EXIT_DONE;
 }
 
-/* The reply to FLUSHALL or DBSIZE would seem to cover the whole deployment. */
-static void
-note_single_shard(const struct kvctl *kvctl, const struct command_call *call)
+/* Returns true for a command without keys that means those of all shards. */
+static bool
+covers_all_shards(const struct kvctl *kvctl, struct slice name)
 {
-	struct resp_keys keys = command_find_keys(call->words, call->count);
+	/* Only database 0 is spread over the shards. */
+	return slice_is_word(name, "flushall") ||
+	    (kvctl->database == 0 &&
+		command_names_have("FLUSHDB,DBSIZE,KEYS,SCAN,RANDOMKEY", name));
+}
+
+static void
+note_single_shard(const struct kvctl *kvctl)
+{
 	struct shard_link link = {0};
 	struct error ignored;
 
-	if (resp_keys_next(&keys, 0) != 0)
-		return;
 	if (shard_link_open_addressed(&link, kvctl, &ignored) == STATUS_OK &&
 	    link.info.table != NULL && !link.info.table->is_whole)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: the command has no keys, so it ran on one shard of "
-		    "several; kvctl shard status lists them");
+		kvctl_note("the command has no keys, so it ran on one shard of "
+			   "several; kvctl shard status lists them");
 	shard_link_deinit(&link);
+}
+
+static enum exit_code
+run_on_named_shard(const struct kvctl *kvctl, struct command_call *call)
+{
+	struct shard_selection shards;
+	enum exit_code code = shard_selection_open(kvctl, false, &shards);
+
+	if (code == EXIT_DONE)
+		code = command_call_run(&shards.shards[0].kvctl, call);
+	shard_selection_deinit(&shards);
+	return code;
+}
+
+static enum exit_code
+run_command(const struct kvctl *kvctl, struct command_call *call)
+{
+	struct resp_keys keys = command_find_keys(call->words, call->count);
+	bool has_keys = resp_keys_next(&keys, 0) != 0;
+	enum exit_code code = EXIT_DONE;
+
+	if (arguments_has(kvctl->arguments, OPTION_SHARD))
+		return has_keys ? kvctl_misuse(kvctl,
+				      "--shard is for commands without keys; "
+				      "this one goes to the shard of its keys")
+				: run_on_named_shard(kvctl, call);
+	if (covers_all_shards(kvctl, call->words[0]))
+		code = shard_selection_refuse(kvctl,
+		    "the command would cover only one; run it with --shard N "
+		    "for each");
+	if (code == EXIT_DONE)
+		code = command_call_run(kvctl, call);
+	if (code == EXIT_DONE && !has_keys)
+		note_single_shard(kvctl);
+	return code;
 }
 
 enum exit_code
@@ -87,11 +129,9 @@ kvctl_command(const struct kvctl *kvctl)
 		words[call.count] = arena_dup(&memory, buffer_slice(&word));
 	}
 	if (code == EXIT_DONE)
-		code = command_call_run(kvctl, &call);
-	if (code == EXIT_DONE) {
-		note_single_shard(kvctl, &call);
+		code = run_command(kvctl, &call);
+	if (code == EXIT_DONE)
 		code = print_reply(kvctl, buffer_slice(&call.reply));
-	}
 	buffer_deinit(&call.reply);
 	buffer_deinit(&word);
 	arena_deinit(&memory);

@@ -168,18 +168,17 @@ prepare_put(const struct kvctl *kvctl, struct frame_request *request,
 	code = read_value(value);
 	if (code == EXIT_DONE && buffer_size(value) == 0 &&
 	    kvctl->word_count == 1 && strchr(kvctl->words[0], '=') != NULL)
-		fprintf(stderr,
-		    "kvctl: note: the key is \"%s\", and its value is empty; "
-		    "separate key and value with a space: kvctl put KEY "
-		    "VALUE\n",
+		return kvctl_say(EXIT_MISUSED,
+		    "the key would be \"%s\", with an empty value; separate "
+		    "key and value with a space, or pass \"\" as VALUE",
 		    kvctl->words[0]);
 	if (code == EXIT_DONE && kvctl->word_count == 1 &&
 	    buffer_size(value) > 0 && is_shared_pipe())
-		fprintf(stderr,
-		    "kvctl: note: the value is the rest of standard input (%zu "
+		kvctl_warn(
+		    "the value is the rest of standard input (%zu "
 		    "bytes), so a shell loop that reads the same input will "
 		    "miss it; quote \"$VALUE\" even if it is empty, or pass - "
-		    "if this is intended\n",
+		    "if this is intended",
 		    buffer_size(value));
 	return code;
 }
@@ -477,9 +476,8 @@ static void
 note_pattern(struct slice prefix)
 {
 	if (prefix.size > 0 && prefix.data[prefix.size - 1] == '*')
-		fprintf(stderr,
-		    "kvctl: note: no key begins with \"%.*s\"; give the prefix "
-		    "without a *\n",
+		kvctl_note("no key begins with \"%.*s\"; give the prefix "
+			   "without a *",
 		    (int)prefix.size, (const char *)prefix.data);
 }
 

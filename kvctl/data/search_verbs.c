@@ -286,9 +286,8 @@ print_result(const struct kvctl *kvctl, struct slice result)
 		return;
 	/* The note follows the hits if both streams go to one file. */
 	fflush(stdout);
-	(void)kvctl_say(EXIT_DONE,
-	    "note: showing %" PRId64 " of %" PRId64
-	    " hits; use --limit and --position for the others",
+	kvctl_note("showing %" PRId64 " of %" PRId64
+		   " hits; use --limit and --position for the others",
 	    shown, total);
 }
 

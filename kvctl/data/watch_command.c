@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <spawn.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -10,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/base/buffer.h"
+#include "kvctl/cli/kvctl.h"
 #include "kvctl/cli/output.h"
 #include "kvctl/cli/privacy.h"
 #include "common/protocols/binary/frame_event.h"
@@ -121,6 +121,7 @@ void
 watch_command_run(const char *command, const char *word,
     const struct frame_event *event, struct slice value)
 {
+	struct buffer text = {0};
 	int status;
 
 	set_variables(word, event);
@@ -128,19 +129,15 @@ watch_command_run(const char *command, const char *word,
 	if (status == 0)
 		return;
 	if (status == -1)
-		fprintf(stderr, "kvctl: cannot run the command (%s): %s",
-		    strerror(errno), word);
+		buffer_printf(
+		    &text, "cannot run the command (%s)", strerror(errno));
 	else if (WIFSIGNALED(status))
-		fprintf(stderr,
-		    "kvctl: the command was killed by signal %d: %s",
-		    WTERMSIG(status), word);
+		buffer_printf(&text, "the command was killed by signal %d",
+		    WTERMSIG(status));
 	else
-		fprintf(stderr,
-		    "kvctl: the command failed with exit code %d: %s",
-		    WEXITSTATUS(status), word);
-	if (event->key.size > 0) {
-		fputc(' ', stderr);
-		output_escaped_to(stderr, event->key);
-	}
-	fputc('\n', stderr);
+		buffer_printf(&text, "the command failed with exit code %d",
+		    WEXITSTATUS(status));
+	buffer_printf(&text, ": %s%s", word, event->key.size > 0 ? " " : "");
+	kvctl_shortfall("%s", output_escape_string(&text, event->key));
+	buffer_deinit(&text);
 }

@@ -13,8 +13,8 @@
 struct frame_event;
 
 /*
- * Runs it to its end, and says if it fails. `word`: what the event is called;
- * `value`: what it reads.
+ * Runs the command to its end; a failure is a shortfall. `word` is the name of
+ * the event, and `value` the command's input.
  */
 void watch_command_run(const char *command, const char *word,
     const struct frame_event *event, struct slice value);

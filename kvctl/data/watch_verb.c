@@ -49,6 +49,7 @@ ask_value(struct watch *watch, struct frame_event *event, struct error *err)
 	    .flags = FRAME_WITH_TYPES |
 		frame_consistency_flag(watch->kvctl->consistency),
 	    .key = event->key};
+	struct buffer key = {0};
 	struct frame_reply reply;
 
 	if (failover_call(&watch->values, &request, &reply, err) == STATUS_OK) {
@@ -62,9 +63,9 @@ ask_value(struct watch *watch, struct frame_event *event, struct error *err)
 		return STATUS_OK;
 	if (reply.failure.status == FRAME_STATUS_UNAVAILABLE)
 		return err->code;
-	fputs("kvctl: omitting the value of ", stderr);
-	output_escaped_to(stderr, event->key);
-	fprintf(stderr, ": %s\n", err->text);
+	kvctl_shortfall("omitting the value of %s: %s",
+	    output_escape_string(&key, event->key), err->text);
+	buffer_deinit(&key);
 	return STATUS_OK;
 }
 
@@ -146,9 +147,9 @@ take(struct watch *watch, struct frame_event *event, struct error *err)
 		    "kvctl: watching for changes; press Ctrl-C to stop\n");
 	watch->is_begun = true;
 	if (event->kind == FRAME_EVENT_GAP)
-		fprintf(stderr,
-		    "kvctl: changes are missing here: if you keep a copy of "
-		    "the keys, read them again\n");
+		kvctl_shortfall(
+		    "changes are missing here: if you keep a copy of "
+		    "the keys, read them again");
 	if (event->kind == FRAME_EVENT_PUT && !event->has_value &&
 	    ask_value(watch, event, err) != STATUS_OK)
 		return err->code;

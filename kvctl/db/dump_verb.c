@@ -224,14 +224,12 @@ kvctl_db_dump(const struct kvctl *kvctl)
 	status = db_dump_run(folder, &options, &err);
 	data_folder_close(folder);
 	if (log.unconfirmed_count > 0)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: the dump includes the writes of %" PRIu64
-		    " log entries that may not be committed",
+		kvctl_note("the dump includes the writes of %" PRIu64
+			   " log entries that may not be committed",
 		    log.unconfirmed_count);
 	if (shard != 0)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: the dump covers only shard %u of a deployment",
-		    shard);
+		kvctl_note(
+		    "the dump covers only shard %u of a deployment", shard);
 	if (status == STATUS_OK)
 		return EXIT_DONE;
 	return kvctl_say(

@@ -369,6 +369,20 @@ has_item(const json_t *answer, const char *name, const char *wanted)
 	return false;
 }
 
+static void
+report_pending(const json_t *answer)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "wait"), i, item)
+	{
+		kvctl_shortfall("the change of %s takes effect only when the "
+				"server is restarted",
+		    json_string_value(item));
+	}
+}
+
 enum exit_code
 kvctl_reload(const struct kvctl *kvctl)
 {
@@ -384,6 +398,8 @@ kvctl_reload(const struct kvctl *kvctl)
 		return code;
 	if (has_item(answer, "changed", "auth.access"))
 		kvctl_user_note(kvctl);
+	if (!is_dry)
+		report_pending(answer);
 	if (kvctl->is_json) {
 		print_json(answer);
 		return code;

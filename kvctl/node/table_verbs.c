@@ -125,6 +125,8 @@ kvctl_checkpoint(const struct kvctl *kvctl)
 		return kvctl_fail(&err);
 	}
 	privacy_protect_directory(target);
+	if (!is_current)
+		json_object_set_new(made, "stale", json_true());
 	if (!kvctl->is_json)
 		printf("%s: %lld tables, %lld bytes, up to sequence %lld\n",
 		    target, field_number(made, "tables"),
@@ -134,8 +136,8 @@ kvctl_checkpoint(const struct kvctl *kvctl)
 		output_json(json_incref(made));
 	json_decref(made);
 	if (!is_current)
-		(void)kvctl_say(EXIT_DONE,
-		    "warning: the checkpoint may lack acknowledged writes: %s",
+		kvctl_shortfall(
+		    "the checkpoint may lack acknowledged writes: %s",
 		    staleness.text);
 	local_shard_note_backup(kvctl);
 	/* It is kept, since kvctl db repair can save most of it. */
@@ -200,7 +202,7 @@ kvctl_compact(const struct kvctl *kvctl)
 /* The versions of the write rules. */
 struct apply_versions {
 	long long used;
-	enum apply_version newest; /* that both the node and kvctl have */
+	long long newest; /* that the node has */
 };
 
 static enum status
@@ -210,18 +212,15 @@ read_apply_versions(
 	json_t *store;
 	enum status status = sink_ask(
 	    kvctl, kvctl->timeout_ms, IPC_STATUS, SLICE_EMPTY, &store, err);
-	long long newest = field_number(store, "apply_version_max");
 
 	out->used = field_number(store, "apply_version");
-	out->newest = newest < APPLY_VERSION_NEWEST ? (enum apply_version)newest
-						    : APPLY_VERSION_NEWEST;
+	out->newest = field_number(store, "apply_version_max");
 	json_decref(store);
 	return status;
 }
 
 static enum status
-upgrade_apply(
-    const struct kvctl *kvctl, enum apply_version version, struct error *err)
+upgrade_apply(const struct kvctl *kvctl, struct error *err)
 {
 	struct buffer batch = {0};
 	enum status status = STATUS_OK;
@@ -230,7 +229,7 @@ upgrade_apply(
 
 	random_fill(&writer, sizeof(writer));
 	for (unsigned i = 0; i < FLOOR_STEP_COUNT && status == STATUS_OK; i++) {
-		format_floor_encode(i, writer, version, &batch);
+		format_floor_encode(i, writer, APPLY_VERSION_NEWEST, &batch);
 		status = sink_ask(kvctl, kvctl->timeout_ms, IPC_WRITE,
 		    buffer_slice(&batch), NULL, err);
 	}
@@ -255,17 +254,12 @@ kvctl_upgrade_format(const struct kvctl *kvctl)
 
 	if (read_apply_versions(kvctl, &versions, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	if (versions.newest < APPLY_VERSION_FLOOR)
-		return kvctl_say(EXIT_REFUSED,
-		    "the node runs a release before " VERSION_PREVIOUS
-		    "; upgrade the node first");
-	if (versions.used < versions.newest &&
-	    upgrade_apply(kvctl, versions.newest, &err) != STATUS_OK)
-		return kvctl_fail(&err);
 	if (versions.newest < APPLY_VERSION_NEWEST)
-		return kvctl_say(EXIT_DONE,
-		    "note: the node runs " VERSION_PREVIOUS
-		    ", so it has only that release's format; upgrade the node, "
-		    "and run the command again");
+		return kvctl_say(EXIT_REFUSED,
+		    "the node runs an older release, which lacks the format "
+		    "of " KVSTORE_VERSION "; upgrade the node first");
+	if (versions.used < APPLY_VERSION_NEWEST &&
+	    upgrade_apply(kvctl, &err) != STATUS_OK)
+		return kvctl_fail(&err);
 	return EXIT_DONE;
 }

@@ -121,9 +121,8 @@ take_password(const char *file, struct change *change)
 	add_password(change, trimmed);
 	if (trimmed.size < buffer_size(&line)) {
 		add_password(change, buffer_slice(&line));
-		fprintf(stderr,
-		    "kvctl: note: the password has blanks around it, so it is "
-		    "added as two secrets, with and without them\n");
+		kvctl_note("the password has blanks around it, so it is "
+			   "added as two secrets, with and without them");
 	}
 	buffer_forget(&line);
 	return EXIT_DONE;
@@ -372,9 +371,8 @@ note_access(const struct kvctl *kvctl)
 		return;
 	access = frame_reply_info(&reply, "access");
 	if (access.size > 0 && !slice_is_word(access, "users"))
-		fprintf(stderr,
-		    "kvctl: note: authentication is not required yet: "
-		    "auth.access is %.*s, not users\n",
+		kvctl_note("authentication is not required yet: "
+			   "auth.access is %.*s, not users",
 		    (int)access.size, (const char *)access.data);
 }
 
@@ -389,9 +387,8 @@ run_change(const struct kvctl *kvctl, bool is_new)
 	if (code == EXIT_DONE)
 		code = make_change(kvctl, &change);
 	if (code == EXIT_DONE && is_new && !has_password)
-		fprintf(stderr,
-		    "kvctl: note: %s has no password or token yet; create a "
-		    "token with kvctl token create %s\n",
+		kvctl_note("%s has no password or token yet; create a "
+			   "token with kvctl token create %s",
 		    kvctl->words[0], kvctl->words[0]);
 	if (code == EXIT_DONE && (is_new || has_password))
 		note_access(kvctl);
@@ -590,7 +587,7 @@ print_page(const struct kvctl *kvctl, struct frame_reply *reply)
 		    text_behind(entry.key, strlen(USER_KEY_PREFIX));
 
 		if (user_decode(entry.value, &user, &err) != STATUS_OK) {
-			fprintf(stderr, "kvctl: user %.*s: %s\n",
+			kvctl_shortfall("user %.*s is not listed: %s",
 			    (int)name.size, (const char *)name.data, err.text);
 			continue;
 		}
@@ -637,10 +634,10 @@ kvctl_user_note(const struct kvctl *kvctl)
 	    node_client_call(*kvctl->node, &request, &reply, &err) ==
 		STATUS_OK &&
 	    !frame_reply_next_entry(&reply.list, &entry) && !reply.more)
-		fprintf(stderr,
-		    "kvctl: note: no user exists yet: while auth.access is "
+		kvctl_note(
+		    "no user exists yet: while auth.access is "
 		    "users, clients cannot log in until you run kvctl user "
-		    "add\n");
+		    "add");
 }
 
 enum exit_code

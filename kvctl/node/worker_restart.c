@@ -94,8 +94,9 @@ print_restart(const struct kvctl *kvctl, const json_t *before, json_t *now)
 	json_t *result = json_pack("{s:s}", "name", field_text(now, "name"));
 
 	if (json_object_get(now, "former") != NULL)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: the old process of %s still serves some connections",
+		kvctl_shortfall(
+		    "the old process of %s still serves some connections; "
+		    "kvctl worker list -o json shows it until it has exited",
 		    field_text(now, "name"));
 	else if (json_object_get(now, "connections") != NULL)
 		json_object_set_new(result, "connections",

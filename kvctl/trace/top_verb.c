@@ -212,6 +212,10 @@ report(struct top *top)
 	/* A report that is not refreshed in place must be complete. */
 	if (!top->has_terminal && !top->model.has_largest)
 		take_largest(top, moment_ns_after(top->kvctl->timeout_ms));
+	if (!top->has_terminal && !top->model.has_largest)
+		kvctl_shortfall("the report lacks the largest keys: the node "
+				"refused MEMORY LARGEST, or did not reply "
+				"within --timeout");
 	if (!top->kvctl->is_json) {
 		draw(top);
 		return;

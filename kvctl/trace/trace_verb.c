@@ -159,15 +159,15 @@ print_all(const struct kvctl *kvctl, struct follow *follow, uint64_t count)
 		if (status != STATUS_OK)
 			return kvctl_fail(&err);
 		if (line.kind == TRACE_LINE_LOST)
-			fprintf(stderr,
-			    "kvctl: %" PRIu64
+			kvctl_shortfall(
+			    "%" PRIu64
 			    " requests are missing here: they arrived faster "
-			    "than kvctl read them\n",
+			    "than kvctl read them",
 			    line.lost);
 		if (line.kind == TRACE_LINE_GAP)
-			fprintf(stderr,
-			    "kvctl: the connection was lost, reconnecting; "
-			    "requests may be missing here\n");
+			kvctl_shortfall(
+			    "the connection was lost, reconnecting; "
+			    "requests may be missing here");
 		if (line.kind != TRACE_LINE_REQUEST)
 			continue;
 		if (kvctl->is_json)

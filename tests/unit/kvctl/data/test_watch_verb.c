@@ -93,7 +93,7 @@ run_lines(struct fixture *fixture)
 		   "put\tu:hash\t{\"hash\":{\"f\":\"v\"}}\n");
 	CU_ASSERT_STRING_EQUAL(fixture->err, "");
 	CU_ASSERT_EQUAL(
-	    RUN("watch", "--after", "h-0", "--count", "1"), EXIT_DONE);
+	    RUN("watch", "--after", "h-0", "--count", "1"), EXIT_INCOMPLETE);
 	EXPECT_OUT("gap\nput\tu:\\t$(exit 9)\ta\\nb\n");
 	CU_ASSERT_PTR_NOT_NULL(strstr(fixture->err, "changes are missing"));
 }
@@ -141,7 +141,7 @@ run_command(struct fixture *fixture)
 			    "$WATCH_KEY_ESCAPED|$WATCH_FROM|$WATCH_TO|"
 			    "$WATCH_CAUSE|$WATCH_PLACE|$(cat)\"; "
 			    "[ $WATCH_EVENT != delete ]"),
-	    EXIT_DONE);
+	    EXIT_INCOMPLETE);
 	EXPECT_OUT("put|u:\t$(exit 9)|u:\\t$(exit 9)|||set||a\nb\n"
 		   "delete||u:\\x00z|||del|h-2|\n"
 		   "delete-range|||u:|u;|delete-range|h-3|\n"
@@ -149,9 +149,10 @@ run_command(struct fixture *fixture)
 		   "put|u:gone|u:gone|||append|h-5|\n"
 		   "put|u:hash|u:hash|||hset|h-6|{\"hash\":{\"f\":\"v\"}}\n");
 	CU_ASSERT_STRING_EQUAL(fixture->err,
-	    "kvctl: the command failed with exit code 1: delete u:\\x00z\n");
-	CU_ASSERT_EQUAL(
-	    RUN("watch", "--count", "1", "--exec", "kill -9 $$"), EXIT_DONE);
+	    "kvctl: incomplete: the command failed with exit code 1: delete "
+	    "u:\\x00z\n");
+	CU_ASSERT_EQUAL(RUN("watch", "--count", "1", "--exec", "kill -9 $$"),
+	    EXIT_INCOMPLETE);
 	CU_ASSERT_PTR_NOT_NULL(strstr(fixture->err, "killed by signal 9: put"));
 	CU_ASSERT_EQUAL(
 	    RUN("watch", "--count", "1", "--exec", "--help; echo; exit 0"),
