@@ -18,6 +18,16 @@
 
 static atomic_bool has_shortfall;
 
+/* A server or a file could otherwise move the cursor of a terminal. */
+static void
+hide_controls(char *text)
+{
+	for (uint8_t *at = (uint8_t *)text; *at != '\0'; at++)
+		if ((*at < ' ' && *at != '\n' && *at != '\t') || *at == 0x7f ||
+		    (*at == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0))
+			*at = '?';
+}
+
 PRINTF_LIKE(2, 0)
 static void
 say(const char *label, const char *format, va_list arguments)
@@ -27,6 +37,7 @@ say(const char *label, const char *format, va_list arguments)
 	progress_clear();
 	CHECK(vasprintf(&text, format, arguments) >= 0);
 	privacy_mask_logins(text);
+	hide_controls(text);
 	fprintf(stderr, "kvctl: %s%s\n", label, text);
 	free(text);
 }
