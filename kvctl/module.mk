@@ -79,6 +79,8 @@ $(call library,kvctl,\
     migrate/live/live_import.c migrate/live/live_report.c \
     migrate/live/live_snapshot.c migrate/live/live_switch.c \
     migrate/live/redis_check.c migrate/live/source_check.c \
+    migrate/live/source_settings.c migrate/live/source_setup.c \
+    migrate/live/source_users.c \
     migrate/loader/import_documents.c migrate/loader/import_indexes.c \
     migrate/loader/import_run.c migrate/loader/import_targets.c \
     migrate/source/cluster_layout.c migrate/source/redis_connect.c \

@@ -125,7 +125,7 @@ add_item(struct reader *reader, uint64_t *sum)
 	seed = checksum64(buffer_slice(&file->key), file->database);
 	if (reader->now_ms == 0)
 		seed = mix_number(file->deadline_ms, seed);
-	if (file->module[0] != '\0') {
+	if (file->skipped_type[0] != '\0') {
 		*sum += mix_size(file, seed);
 		return true;
 	}

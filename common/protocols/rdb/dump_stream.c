@@ -204,9 +204,6 @@ const struct type_rdb stream_rdb = {
 
 /* Reading */
 
-/* Of a listpack, which has 4 KB as Redis is delivered, or one entry. */
-#define PACK_BYTES_MAX (24u << 20)
-
 static bool
 take_integer(struct dump_stream *stream, int64_t *out)
 {
@@ -268,7 +265,7 @@ begin_pack(struct dump_stream *stream, struct rdb *rdb)
 	    !rdb_take_bytes(rdb, STREAM_ID_BYTES, &id))
 		return false;
 	stream->first = stream_id_load(id.data);
-	if (!rdb_take_string(rdb, PACK_BYTES_MAX, &stream->bytes))
+	if (!rdb_take_string(rdb, REDIS_PACK_BYTES_MAX, &stream->bytes))
 		return false;
 	/* An oversized listpack was skipped, and yields no entries. */
 	if (buffer_size(&stream->bytes) == 0)
@@ -358,14 +355,15 @@ take_state(struct dump_stream *stream, struct rdb *rdb)
 
 /* Skips the state of idempotent producers. */
 static bool
-skip_producers(struct rdb *rdb)
+skip_producers(struct dump_stream *stream, struct rdb *rdb)
 {
-	uint64_t producers;
+	uint64_t producers = 0;
 	uint64_t entries;
 	/* For how long it is known, and how many entries. */
 	bool is_right =
 	    rdb_skip_sizes(rdb, 2) && rdb_take_size(rdb, &producers);
 
+	stream->has_producers = producers > 0;
 	for (; is_right && producers > 0; producers--) {
 		is_right = rdb_skip_string(rdb) && rdb_take_size(rdb, &entries);
 		/* The producer's ID for the entry, and the stream ID. */
@@ -391,7 +389,7 @@ finish(struct dump_stream *stream, struct rdb *rdb)
 		return false;
 	stream->is_finished = true;
 	stream->next_records = buffer_slice(&stream->records);
-	return stream->form < DUMP_STREAM_8_6 || skip_producers(rdb);
+	return stream->form < DUMP_STREAM_8_6 || skip_producers(stream, rdb);
 }
 
 static enum rdb_found

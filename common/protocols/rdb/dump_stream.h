@@ -64,6 +64,7 @@ struct dump_stream {
 	uint64_t count;
 	/* At the end. */
 	struct stream_state state;
+	bool has_producers; /* of XADD IDMP, whose state is dropped */
 	bool is_finished;
 	struct buffer records; /* of consumer groups */
 	struct slice next_records; /* that were not returned yet */

@@ -99,6 +99,17 @@ rdb_take_bytes(struct rdb *rdb, size_t size, struct slice *out)
 	return has_bytes(rdb, size) && bytes_take(&rdb->rest, size, out);
 }
 
+/* Waits for no byte beyond the first that differs. */
+bool
+rdb_continues_with(struct rdb *rdb, struct slice bytes)
+{
+	for (size_t i = 0; i < bytes.size; i++)
+		if (!has_bytes(rdb, i + 1) ||
+		    rdb->rest.data[i] != bytes.data[i])
+			return false;
+	return true;
+}
+
 /* Takes a number whose highest byte comes first. */
 static bool
 take_number(struct rdb *rdb, size_t size, uint64_t *out)
@@ -169,6 +180,12 @@ move_bytes(struct rdb *rdb, uint64_t size, struct buffer *out)
 		size -= part.size;
 	}
 	return true;
+}
+
+bool
+rdb_skip_bytes(struct rdb *rdb, uint64_t size)
+{
+	return move_bytes(rdb, size, NULL);
 }
 
 /* Decompresses one LZF token: a literal run, or a back reference. */

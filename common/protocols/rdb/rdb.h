@@ -41,8 +41,12 @@ enum rdb_found {
 bool rdb_take_size(struct rdb *rdb, uint64_t *out);
 bool rdb_skip_sizes(struct rdb *rdb, unsigned count);
 
+/* Returns true if the input continues with these bytes, and takes none. */
+bool rdb_continues_with(struct rdb *rdb, struct slice bytes);
+
 /* Takes some bytes, which are borrowed until the next call. */
 bool rdb_take_bytes(struct rdb *rdb, size_t size, struct slice *out);
+bool rdb_skip_bytes(struct rdb *rdb, uint64_t size);
 
 /* Appends the string; one over `bytes_max` is passed over. */
 bool rdb_take_string(struct rdb *rdb, size_t bytes_max, struct buffer *out);

@@ -1,6 +1,6 @@
 /*
- * rdb_file - reads an RDB file key by key: versions 1 to 14, of Redis up to 8.8
- * and Valkey up to 8, and 80 and 81 of Valkey 9.
+ * rdb_file - reads an RDB file key by key: versions 1 to 17 of Redis, 80 and 81
+ * of Valkey, and the extensions of KeyDB and Dragonfly to version 9.
  *
  * After each key, its value is read or skipped with rdb_value.h.
  *
@@ -22,6 +22,8 @@
 #include "common/protocols/rdb/rdb_value.h"
 
 #define RDB_MAGIC_BYTES 9
+#define RDB_TYPE_NAME_BYTES 24 /* with the NUL */
+#define RDB_FIELD_NAME_BYTES 64
 
 /*
  * Zeroed except for the source of input.read and the limits: `key_bytes_max`,
@@ -42,6 +44,7 @@ struct rdb_file {
 	struct buffer store_id; /* of the store that exported it, if any */
 	/* Selected in the replication stream after the file. */
 	int64_t stream_database;
+	bool is_dragonfly_shard; /* which cannot be read */
 
 	/* The current key. */
 	uint64_t offset; /* where it begins */
@@ -49,8 +52,10 @@ struct rdb_file {
 	struct buffer key;
 	uint64_t key_bytes; /* of one that is too large, and left out */
 	uint64_t deadline_ms; /* 0: none */
-	/* The module of a value that we cannot read, and have skipped. */
-	char module[RDB_MODULE_NAME_BYTES];
+	/* The type of a value that we cannot store, and have skipped; or "". */
+	char skipped_type[RDB_TYPE_NAME_BYTES];
+	bool is_module; /* that type is a module's */
+	bool has_flags; /* against eviction, or of Memcached's protocol */
 	uint64_t key_data; /* items of metadata that modules keep with it */
 	struct rdb_value value;
 
@@ -60,6 +65,8 @@ struct rdb_file {
 
 	/* Contents other than keys, which are not supported. */
 	uint64_t module_data; /* that belongs to no key */
+	uint64_t cached_scripts;
+	char unknown_field[RDB_FIELD_NAME_BYTES]; /* the first auxiliary one */
 };
 
 /* Whether a file is meant to be one, by its first RDB_MAGIC_BYTES. */
@@ -74,6 +81,15 @@ void rdb_file_deinit(struct rdb_file *file);
  * part; or WRONG, with the reason in `err`.
  */
 enum rdb_found rdb_file_next(struct rdb_file *file, struct error *err);
+
+/*
+ * KeyDB saves the deadlines of a key's members after its value. Once that is
+ * read, the first function says whether another follows. The second replaces
+ * *member, and returns false on malformed input.
+ */
+bool rdb_file_has_member_deadline(struct rdb_file *file);
+bool rdb_file_take_member_deadline(
+    struct rdb_file *file, struct buffer *member, uint64_t *deadline_ms);
 
 /* Sets `err` to the reason why the current value could not be read. */
 enum status rdb_file_fail(const struct rdb_file *file, struct error *err);
@@ -93,6 +109,12 @@ void rdb_file_append_store_id(struct buffer *out, struct slice id);
 void rdb_file_append_index(
     struct buffer *out, unsigned database, struct slice script);
 
+/* Records that the file lacks a search index, which counts as module data. */
+void rdb_file_append_omitted_index(struct buffer *out, struct slice name);
+
+/* Says that the values are Dragonfly's, whatever the version of the file. */
+void rdb_file_append_dragonfly(struct buffer *out, struct slice version);
+
 /* Appends the field ctime. */
 void rdb_file_append_time(struct buffer *out, int64_t created_s);
 
@@ -101,6 +123,13 @@ void rdb_file_append_database(struct buffer *out, unsigned database);
 /* `value` is a DUMP payload without its footer. A deadline of 0 is none. */
 void rdb_file_append_key(struct buffer *out, struct slice key,
     uint64_t deadline_ms, struct slice value);
+
+/*
+ * The same for another server's payload. If that cannot be read, a placeholder
+ * (rdb_module.h) is appended, so that the keys after it can.
+ */
+void rdb_file_append_foreign_key(struct buffer *out, struct slice key,
+    uint64_t deadline_ms, struct slice value, enum rdb_product product);
 
 /* Appends the last opcode. The checksum must follow, or 0 for none. */
 void rdb_file_append_end(struct buffer *out);

@@ -12,6 +12,8 @@
 #define ENCODING_BITS 10
 #define ENCODING_MASK ((1u << ENCODING_BITS) - 1)
 
+#define PLACEHOLDER_NAME "kv-unread"
+
 static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 			      "abcdefghijklmnopqrstuvwxyz0123456789-_";
 
@@ -34,18 +36,22 @@ rdb_module_name(uint64_t id, char out[RDB_MODULE_NAME_BYTES])
 	out[RDB_MODULE_NAME_BYTES - 1] = '\0';
 }
 
-/* Returns the ID with which the values of a module are written. */
 static uint64_t
-id_of(enum value_type type)
+make_id(const char *name, unsigned encoding)
 {
-	const char *name = value_type_name(type);
 	uint64_t id = 0;
 
 	CHECK(strspn(name, letters) == RDB_MODULE_NAME_BYTES - 1);
 	for (; *name != '\0'; name++)
 		id = id << LETTER_BITS |
 		    (uint64_t)(strchr(letters, *name) - letters);
-	return id << ENCODING_BITS | value_module(type)->rdb_encoding;
+	return id << ENCODING_BITS | encoding;
+}
+
+uint64_t
+rdb_module_id(enum value_type type)
+{
+	return make_id(value_type_name(type), value_module(type)->rdb_encoding);
 }
 
 bool
@@ -55,7 +61,7 @@ rdb_module_find(uint64_t id, enum value_type *out)
 		const struct value_module *module = value_module(*out);
 
 		if (module != NULL &&
-		    id - id_of(*out) <=
+		    id - rdb_module_id(*out) <=
 			module->rdb_encoding_max - module->rdb_encoding)
 			return true;
 	}
@@ -69,10 +75,24 @@ rdb_module_append(struct buffer *out, struct slice value)
 	struct slice payload;
 
 	CHECK(opaque_open(value, &type, &payload));
-	rdb_append_size(out, id_of(type));
+	rdb_append_size(out, rdb_module_id(type));
 	rdb_append_size(out, PART_STRING);
 	rdb_append_bytes(out, payload);
 	rdb_append_size(out, PART_END);
+}
+
+void
+rdb_module_append_placeholder(struct buffer *out, uint8_t number)
+{
+	rdb_append_size(out, make_id(PLACEHOLDER_NAME, number));
+	rdb_append_size(out, PART_END);
+}
+
+bool
+rdb_module_is_placeholder(uint64_t id, uint8_t *number)
+{
+	*number = (uint8_t)id;
+	return id == make_id(PLACEHOLDER_NAME, *number);
 }
 
 static bool
@@ -84,15 +104,14 @@ take_part(struct rdb *rdb, enum module_part expected)
 }
 
 bool
-rdb_module_take(struct rdb *rdb, uint64_t id, size_t bytes_max,
+rdb_module_take_saved(struct rdb *rdb, uint64_t id, size_t bytes_max,
     struct buffer *out, struct error *refusal)
 {
 	size_t start = buffer_size(out);
 	struct buffer saved = {0};
 	enum value_type type;
 	bool is_valid = rdb_module_find(id, &type) &&
-	    take_part(rdb, PART_STRING) &&
-	    rdb_take_string(rdb, bytes_max, &saved) && take_part(rdb, PART_END);
+	    rdb_take_string(rdb, bytes_max, &saved);
 
 	if (is_valid && rdb->large_bytes == 0) {
 		opaque_begin(out, type);
@@ -103,6 +122,15 @@ rdb_module_take(struct rdb *rdb, uint64_t id, size_t bytes_max,
 		rdb->large_bytes = buffer_size(out) - start;
 	buffer_deinit(&saved);
 	return is_valid;
+}
+
+bool
+rdb_module_take(struct rdb *rdb, uint64_t id, size_t bytes_max,
+    struct buffer *out, struct error *refusal)
+{
+	return take_part(rdb, PART_STRING) &&
+	    rdb_module_take_saved(rdb, id, bytes_max, out, refusal) &&
+	    take_part(rdb, PART_END);
 }
 
 bool

@@ -21,11 +21,21 @@
 
 void rdb_module_name(uint64_t id, char out[RDB_MODULE_NAME_BYTES]);
 
+/* Returns the ID with which the values of an opaque type are written. */
+uint64_t rdb_module_id(enum value_type type);
+
 /* Returns false unless one of our modules reads the values with this ID. */
 bool rdb_module_find(uint64_t id, enum value_type *out);
 
 /* Appends the ID and the parts of a value for which value_is_known() holds. */
 void rdb_module_append(struct buffer *out, struct slice value);
+
+/*
+ * A placeholder stands for a value of the RDB type `number` that could not be
+ * read. It is a module's value without parts, so any reader can skip it.
+ */
+void rdb_module_append_placeholder(struct buffer *out, uint8_t number);
+bool rdb_module_is_placeholder(uint64_t id, uint8_t *number);
 
 /*
  * Reads the parts after an ID that rdb_module_find() accepts, and appends the
@@ -34,6 +44,10 @@ void rdb_module_append(struct buffer *out, struct slice value);
  * both cases. Returns false on malformed input.
  */
 bool rdb_module_take(struct rdb *rdb, uint64_t id, size_t bytes_max,
+    struct buffer *out, struct error *refusal);
+
+/* The same for only the string that the module has saved, without tags. */
+bool rdb_module_take_saved(struct rdb *rdb, uint64_t id, size_t bytes_max,
     struct buffer *out, struct error *refusal);
 
 /* Skips the parts of any module. Returns false on malformed input. */

@@ -5,7 +5,29 @@
 #ifndef COMMON_PROTOCOLS_RDB_RDB_TYPES_H
 #define COMMON_PROTOCOLS_RDB_RDB_TYPES_H
 
-#include <stdbool.h>
+/* The servers number their newer types and opcodes independently. */
+enum rdb_product {
+	RDB_OF_REDIS,
+	RDB_OF_VALKEY,
+	RDB_OF_DRAGONFLY, /* or KeyDB, whose numbers do not collide with it */
+};
+
+/* The first version that only Valkey writes. */
+#define RDB_VERSION_VALKEY 80
+
+/*
+ * Returns the only server that writes types of its own with this version. Redis
+ * had none of the contested numbers before version 12.
+ */
+static inline enum rdb_product
+rdb_product_of(unsigned version)
+{
+	if (version == 9)
+		return RDB_OF_DRAGONFLY;
+	/* The copy of a --scan by release 0.7.0 has Valkey's types under 11. */
+	return version == 11 || version >= RDB_VERSION_VALKEY ? RDB_OF_VALKEY
+							      : RDB_OF_REDIS;
+}
 
 enum rdb_type {
 	RDB_STRING = 0,
@@ -31,20 +53,24 @@ enum rdb_type {
 	RDB_STREAM = 15,
 	RDB_STREAM_2 = 19,
 	RDB_STREAM_3 = 21,
-	RDB_STREAM_4 = 26,
-	RDB_STREAM_5 = 27,
-	/* With an end for some fields; the first one is of Valkey. */
-	RDB_HASH_ENDING = 22,
+	/* Only of Redis. */
 	RDB_HASH_TIMED = 24,
 	RDB_HASH_LISTPACK_TIMED = 25,
+	RDB_STREAM_4 = 26,
+	RDB_STREAM_5 = 27,
+	RDB_HASH_NAMES_LISTPACK = 29, /* rdb_templates.h */
+	RDB_HASH_TEMPLATE_LISTPACK = 30,
+	RDB_HASH_NAMES = 31,
+	RDB_HASH_TEMPLATE = 32,
+	RDB_BITMAP = 33, /* rdb_bitmap.h */
+	RDB_SET_LISTPACK_TIMED = 34,
+	RDB_SET_TIMED = 35,
+	/* Of Valkey and Dragonfly: each field is followed by its deadline. */
+	RDB_HASH_ENDING = 22,
+	/* Only of Dragonfly. */
+	RDB_DRAGONFLY_JSON = 30,
+	RDB_DRAGONFLY_HASH_TIMED = 31,
+	RDB_DRAGONFLY_SET_TIMED = 32,
 };
-
-/* Returns true for the types of a hash whose fields may have deadlines. */
-static inline bool
-rdb_type_has_deadlines(unsigned number)
-{
-	return number == RDB_HASH_ENDING || number == RDB_HASH_TIMED ||
-	    number == RDB_HASH_LISTPACK_TIMED;
-}
 
 #endif

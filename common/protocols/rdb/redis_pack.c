@@ -184,6 +184,19 @@ own_size_bytes(size_t size)
 	return bytes;
 }
 
+/* Redis 8.8 to 8.10 omit that extra byte, which is a leading zero. */
+static bool
+skip_own_size(struct slice *rest, size_t size)
+{
+	size_t bytes = own_size_bytes(size);
+	struct slice skipped;
+
+	if (size >> (7 * (bytes - 1)) == 0 && rest->size > 0 &&
+	    rest->data[0] != 0)
+		bytes--;
+	return bytes_take(rest, bytes, &skipped);
+}
+
 bool
 redis_pack_next(
     struct redis_pack *pack, char number[DECIMAL_BYTES_MAX], struct slice *out)
@@ -191,7 +204,6 @@ redis_pack_next(
 	struct slice *rest = &pack->rest;
 	size_t before = rest->size;
 	struct shape shape = {.integer_bytes = pack->width};
-	struct slice own_size;
 	bool is_string;
 
 	if (pack->kind == PACK_ZIPMAP)
@@ -209,7 +221,7 @@ redis_pack_next(
 	if (!is_string)
 		*out = slice_of(number, decimal_format(shape.number, number));
 	return pack->kind != PACK_LISTPACK ||
-	    bytes_take(rest, own_size_bytes(before - rest->size), &own_size);
+	    skip_own_size(rest, before - rest->size);
 }
 
 /* Writing */

@@ -15,6 +15,9 @@
 #include "common/base/slice.h"
 #include "common/codec/decimal.h"
 
+/* Of a pack that is read. By default Redis keeps only small values in one. */
+#define REDIS_PACK_BYTES_MAX (24u << 20)
+
 enum redis_pack_kind {
 	PACK_INTSET,
 	PACK_ZIPMAP, /* up to Redis 2.4 */

@@ -12,8 +12,6 @@
 #include "common/protocols/rdb/rdb_value.h"
 #include "common/protocols/rdb/type_rdb.h"
 
-#define FOOTER_BYTES 10 /* version and CRC */
-
 /* Of all elements: no batch has more (common/base/limits.h). */
 #define ELEMENTS_TOGETHER_MAX (64u << 20)
 
@@ -53,32 +51,52 @@ resp_dump_sign(uint8_t *dump, size_t size)
 
 /* Reading */
 
-/* `value` is zeroed except for its limits. */
+unsigned
+resp_dump_version(struct slice dump)
+{
+	return u16_load(dump.data + dump.size - RESP_DUMP_FOOTER_BYTES);
+}
+
+/* Begins the value, which is zeroed except for its limits. */
+static bool
+begin_value(struct slice dump, struct rdb_value *value, struct rdb *rdb)
+{
+	struct slice number;
+	uint64_t module_id;
+
+	*rdb = (struct rdb){
+	    .rest = slice_of(dump.data, dump.size - RESP_DUMP_FOOTER_BYTES)};
+	value->product = rdb_product_of(resp_dump_version(dump));
+	if (!rdb_take_bytes(rdb, 1, &number))
+		return false;
+	return number.data[0] == RDB_MODULE
+	    ? rdb_take_size(rdb, &module_id) &&
+		rdb_value_begin_module(value, module_id)
+	    : rdb_value_begin(value, number.data[0]);
+}
+
 static enum status
 decode(struct slice dump, struct rdb_value *value, struct buffer *out,
     struct error *err)
 {
-	struct rdb rdb = {.rest = dump};
-	struct slice number;
-	uint64_t module_id;
+	struct rdb rdb;
 	bool is_right;
 
-	if (dump.size < FOOTER_BYTES ||
+	if (dump.size < RESP_DUMP_FOOTER_BYTES ||
 	    u64_load(dump.data + dump.size - sizeof(uint64_t)) !=
 		crc64_add(0, slice_of(dump.data, dump.size - sizeof(uint64_t))))
 		return error_set(err, STATUS_INVALID,
 		    "DUMP payload version or checksum are wrong");
-	rdb.rest.size -= FOOTER_BYTES;
-	if (!rdb_take_bytes(&rdb, 1, &number))
+	if (dump.size == RESP_DUMP_FOOTER_BYTES)
 		return error_set(err, STATUS_INVALID, "Bad data format");
-	if (number.data[0] == RDB_MODULE
-		? !rdb_take_size(&rdb, &module_id) ||
-		    !rdb_value_begin_module(value, module_id)
-		: !rdb_value_begin(value, number.data[0]))
+	if (!begin_value(dump, value, &rdb))
 		return error_set(err, STATUS_INVALID,
 		    "Bad data format: unsupported value type");
 	is_right = rdb_value_next(value, &rdb, ELEMENTS_TOGETHER_MAX, out);
 	rdb_value_deinit(value);
+	if (value->timed_members > 0)
+		return error_set(err, STATUS_INVALID,
+		    "Bad data format: members of a set cannot have deadlines");
 	if (value->refusal.code != STATUS_OK)
 		return error_set(err, STATUS_INVALID, "Bad data format: %s",
 		    value->refusal.text);
@@ -111,7 +129,10 @@ resp_dump_hold_fields(struct slice dump, uint64_t hold_ms, struct buffer *out)
 	size_t start = buffer_size(out);
 	struct buffer mutation = {0};
 	struct error ignored;
-	bool is_held = dump.size > 0 && rdb_type_has_deadlines(dump.data[0]) &&
+	struct rdb rdb;
+	bool is_held = dump.size > RESP_DUMP_FOOTER_BYTES &&
+	    begin_value(dump, &value, &rdb) &&
+	    rdb_value_has_field_deadlines(&value) &&
 	    decode(dump, &value, &mutation, &ignored) == STATUS_OK;
 
 	if (is_held) {

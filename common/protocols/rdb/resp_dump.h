@@ -4,8 +4,8 @@
  *
  * A value is written for the oldest Redis that can represent all of it:
  * strings, lists, sets and hashes for 2.6, sorted sets for 4.0, streams for
- * 5.0, or 7.0 if they have lost entries. Payloads of any release up to 8.8 can
- * be read.
+ * 5.0, or 7.0 if they have lost entries. The version of a payload also says
+ * whose type numbers it has (rdb_types.h).
  */
 #ifndef COMMON_PROTOCOLS_RDB_RESP_DUMP_H
 #define COMMON_PROTOCOLS_RDB_RESP_DUMP_H
@@ -16,6 +16,7 @@
 #include "common/engine/types/value_type.h"
 
 #define RESP_DUMP_ANY_VERSION UINT8_MAX
+#define RESP_DUMP_FOOTER_BYTES 10u /* version and CRC */
 
 /*
  * Omits the metadata that a reader of RDB `version_max` would refuse. Returns
@@ -26,6 +27,9 @@ bool resp_dump_encode(uint8_t version_max, enum value_type type,
 
 /* Makes the checksum of a dump of `size` bytes, more than it takes, right. */
 void resp_dump_sign(uint8_t *dump, size_t size);
+
+/* The dump must have at least RESP_DUMP_FOOTER_BYTES. */
+unsigned resp_dump_version(struct slice dump);
 
 /*
  * Appends a string or an inline opaque value, of at most `bytes_max`, or the

@@ -10,7 +10,9 @@
 #define ENCODING_COORDINATES 23 /* of a GEOSHAPE */
 #define ENCODING_INDEXALL 24
 #define ENCODING_SVS 25 /* vectors lost their capacity, and gained EPSILON */
-#define ENCODING_LAST 26
+#define ENCODING_RERANK 27 /* of HNSW, like the next one */
+#define ENCODING_QUANTIZATION 28
+#define ENCODING_LAST 29
 
 #define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -56,7 +58,8 @@ static const char *const languages[] = {"english", "arabic", "basque",
     "catalan", "chinese", "danish", "dutch", "finnish", "french", "german",
     "greek", "hindi", "hungarian", "italian", "indonesian", "irish",
     "lithuanian", "nepali", "norwegian", "portuguese", "romanian", "russian",
-    "spanish", "swedish", "tamil", "turkish", "armenian", "serbian", "yiddish"};
+    "spanish", "swedish", "tamil", "turkish", "armenian", "serbian", "yiddish",
+    "tagalog", "malay"};
 
 struct decoder {
 	struct rdb_module_reader *parts;
@@ -161,6 +164,11 @@ read_vector_options(struct decoder *decoder, bool is_hnsw)
 	}
 	if (is_hnsw && !has_capacity)
 		(void)rdb_module_take_double(decoder->parts);
+	/* These only trade the accuracy of a search for memory or speed. */
+	if (is_hnsw && decoder->parts->encoding >= ENCODING_QUANTIZATION)
+		skip_integers(decoder, 2);
+	if (is_hnsw && decoder->parts->encoding >= ENCODING_RERANK)
+		skip_integers(decoder, 1);
 	command_words_add_string(&decoder->schema, is_hnsw ? "HNSW" : "FLAT");
 	command_words_add_number(&decoder->schema, (double)options.count);
 	command_words_join(&decoder->schema, &options);

@@ -2,8 +2,8 @@
  * redisearch_rdb - converts the definitions that RediSearch keeps in an RDB
  * file to scripts (index_script.h).
  *
- * It reads the encodings 21 to 26: RediSearch 2.6 to 2.10, and Redis 8.0 to
- * 8.8. The data has no database, because RediSearch indexes only database 0.
+ * It reads the encodings 21 to 29: RediSearch 2.6 to 2.10, and Redis 8.0 to
+ * 8.12. The data has no database, because RediSearch indexes only database 0.
  *
  * Threads  Pure.
  */

@@ -16,8 +16,15 @@
 #include "common/protocols/rdb/rdb_file.h"
 #include "common/protocols/search/redisearch_rdb.h"
 
-#define IMPORT_MODULES_MAX 16u
+#define IMPORT_TYPES_MAX 16u
+#define IMPORT_EXAMPLE_BYTES 60
 #define IMPORT_WRITER_BYTES 80
+
+struct import_lost_keys {
+	uint64_t count;
+	uint8_t first[IMPORT_EXAMPLE_BYTES]; /* its beginning */
+	size_t first_size;
+};
 
 struct import_contents {
 	unsigned version; /* of the format */
@@ -31,17 +38,28 @@ struct import_contents {
 	uint64_t indexes;
 
 	/* Keys and others that do not come along. */
-	struct import_module {
-		char name[RDB_MODULE_NAME_BYTES];
-		uint64_t keys;
-	} modules[IMPORT_MODULES_MAX + 1]; /* up to one without keys */
+	struct import_lost_type {
+		char name[RDB_TYPE_NAME_BYTES];
+		struct import_lost_keys keys;
+	} modules[IMPORT_TYPES_MAX + 1], /* each up to one without keys */
+	    types[IMPORT_TYPES_MAX + 1];
+	struct import_lost_keys member_deadlines; /* the members are imported */
+	struct import_lost_keys flags; /* and so are these keys */
 	uint64_t lost_libraries; /* whose code is unavailable */
 	uint64_t module_data; /* that belongs to no key */
 	struct redisearch_losses lost_indexes; /* a part of that */
+
+	/* These are only named. Redis itself may drop them at any time. */
+	uint64_t cached_scripts;
+	struct import_lost_keys producers; /* streams with recent XADD IDMP */
+	char unknown_field[RDB_FIELD_NAME_BYTES];
 };
 
-void
-import_contents_add_module(struct import_contents *contents, const char *name);
+void import_lost_keys_add(struct import_lost_keys *keys, struct slice key);
+
+/* Counts the current key of a file, whose value was skipped. */
+void import_contents_add_skipped(
+    struct import_contents *contents, const struct rdb_file *file);
 
 /*
  * For people, as lines: all of it, or what does not come along; and for

@@ -9,6 +9,7 @@
 #include "common/base/text.h"
 #include "common/base/limits.h"
 #include "common/engine/types/elements.h"
+#include "common/engine/types/field_change.h"
 #include "kvctl/migrate/target/deadline.h"
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_request.h"
@@ -30,7 +31,9 @@ struct import_rdb {
 	uint64_t unread_libraries; /* too large, or hidden from --scan */
 	struct redisearch_losses lost_indexes;
 	struct buffer value; /* the string, or a list that makes a part of it */
+	struct buffer member; /* of KeyDB's last deadline */
 	size_t list_bytes_max;
+	bool is_field_deadline; /* the current write is such a deadline */
 	bool goes_on;
 	bool has_more;
 	/* The error of a partly written key; OK if there is none. */
@@ -107,6 +110,7 @@ import_rdb_close(struct import_rdb *rdb)
 		return;
 	rdb_file_deinit(&rdb->file);
 	buffer_deinit(&rdb->value);
+	buffer_deinit(&rdb->member);
 	mem_free(rdb);
 }
 
@@ -129,6 +133,9 @@ import_rdb_contents(struct import_rdb *rdb)
 	    buffer_slice(&rdb->file.writer));
 	contents->stream_database = (int)rdb->file.stream_database;
 	contents->module_data = rdb->key_data;
+	contents->cached_scripts = rdb->file.cached_scripts;
+	memcpy(contents->unknown_field, rdb->file.unknown_field,
+	    sizeof(contents->unknown_field));
 	if (!rdb->options.is_keys_only) {
 		contents->lost_libraries = rdb->unread_libraries;
 		contents->lost_indexes = rdb->lost_indexes;
@@ -145,17 +152,25 @@ static void
 summarize_key(struct import_rdb *rdb)
 {
 	const struct rdb_file *file = &rdb->file;
+	struct import_contents *contents = &rdb->contents;
+	struct slice key = buffer_slice(&file->key);
 
 	if (rdb->options.has_key != NULL &&
-	    !rdb->options.has_key(rdb->options.context, file->database,
-		buffer_slice(&file->key), file->deadline_ms))
+	    !rdb->options.has_key(
+		rdb->options.context, file->database, key, file->deadline_ms))
 		return;
 	rdb->key_data += file->key_data;
-	if (file->module[0] != '\0')
-		import_contents_add_module(&rdb->contents, file->module);
-	else
-		rdb->contents.has_field_deadlines |=
-		    file->value.timed_fields > 0;
+	if (file->skipped_type[0] != '\0') {
+		import_contents_add_skipped(contents, file);
+		return;
+	}
+	contents->has_field_deadlines |= file->value.timed_fields > 0;
+	if (file->value.timed_members > 0)
+		import_lost_keys_add(&contents->member_deadlines, key);
+	if (file->value.stream.has_producers)
+		import_lost_keys_add(&contents->producers, key);
+	if (file->has_flags)
+		import_lost_keys_add(&contents->flags, key);
 }
 
 /* Puts the key before the text. */
@@ -211,7 +226,7 @@ next_key(struct import_rdb *rdb, struct error *err)
 			rdb->unread_libraries++;
 			continue;
 		}
-		if (file->module[0] == '\0')
+		if (file->skipped_type[0] == '\0')
 			break;
 		summarize_key(rdb);
 	}
@@ -221,6 +236,24 @@ next_key(struct import_rdb *rdb, struct error *err)
 	return IMPORT_ITEM;
 }
 
+/* Makes a write of a deadline that KeyDB has saved after its hash. */
+static bool
+take_field_deadline(struct import_rdb *rdb)
+{
+	struct rdb_value *value = &rdb->file.value;
+	struct field_change change = {
+	    .op = ELEMENTS_EXPIRE_FIELDS, .flags = FIELD_ABSOLUTE};
+
+	if (!rdb_file_take_member_deadline(
+		&rdb->file, &rdb->member, &change.time_ms))
+		return false;
+	change.time_ms = rdb_value_field_deadline(value, change.time_ms);
+	field_change_begin(&rdb->value, &change);
+	elements_add(&rdb->value, buffer_slice(&rdb->member), SLICE_EMPTY);
+	value->timed_fields++;
+	return true;
+}
+
 /* Reads the value on, as far as one write has it. */
 static enum import_found
 take_value(struct import_rdb *rdb, struct error *err)
@@ -228,8 +261,10 @@ take_value(struct import_rdb *rdb, struct error *err)
 	struct rdb_file *file = &rdb->file;
 
 	buffer_clear(&rdb->value, PART_BYTES);
-	if (!rdb_value_next(
-		&file->value, &file->rdb, rdb->list_bytes_max, &rdb->value)) {
+	rdb->is_field_deadline = file->value.is_over;
+	if (rdb->is_field_deadline ? !take_field_deadline(rdb)
+				   : !rdb_value_next(&file->value, &file->rdb,
+					 rdb->list_bytes_max, &rdb->value)) {
 		(void)rdb_file_fail(file, err);
 		file->offset = rdb_file_offset(file);
 		return IMPORT_BROKEN;
@@ -270,8 +305,23 @@ make_request(const struct import_rdb *rdb)
 	    .key = buffer_slice(&file->key),
 	    .value = buffer_slice(&rdb->value)};
 
-	import_set_deadline(&request, file->deadline_ms);
+	if (!rdb->is_field_deadline)
+		import_set_deadline(&request, file->deadline_ms);
 	return request;
+}
+
+/* Returns true if the current key needs another write. */
+static bool
+continues(struct import_rdb *rdb)
+{
+	struct rdb_value *value = &rdb->file.value;
+
+	if (!value->is_over)
+		return true;
+	if (!rdb_file_has_member_deadline(&rdb->file))
+		return false;
+	value->timed_members += value->type != VALUE_HASH;
+	return value->type == VALUE_HASH;
 }
 
 enum import_found
@@ -301,7 +351,7 @@ import_rdb_next(
 	} while (found == IMPORT_ITEM && rdb->file.value.is_empty);
 	*out = make_request(rdb);
 	if (found == IMPORT_ITEM) {
-		rdb->has_more = !rdb->file.value.is_over;
+		rdb->has_more = continues(rdb);
 		if (!rdb->has_more)
 			summarize_key(rdb);
 		return IMPORT_ITEM;

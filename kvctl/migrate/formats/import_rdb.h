@@ -1,5 +1,6 @@
 /*
- * import_rdb - converts an RDB file of Redis or Valkey to writes.
+ * import_rdb - converts an RDB file of Redis or a compatible server to
+ * writes.
  *
  * A large value takes several consecutive writes. If it turns out to be invalid
  * partway through, the last write deletes the key.

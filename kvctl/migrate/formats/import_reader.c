@@ -60,6 +60,11 @@ static const struct {
     {"\xfd"
      "7zXZ",
 	5, "is compressed; use xzcat FILE | kvctl import -"},
+    /* Valkey puts 7 bytes before the frames of the codec that they name. */
+    {"VCS\1\1", 5,
+	"is compressed; use tail -c +8 FILE | lz4cat | kvctl import -"},
+    {"VCS\1\2", 5,
+	"is compressed; use tail -c +8 FILE | zstdcat | kvctl import -"},
     {"BZh", 3, "is compressed; use bzcat FILE | kvctl import -"},
     {"PK\x03\x04", 4,
 	"is a spreadsheet or a ZIP archive: save the sheet as \"CSV UTF-8\", "

@@ -13,6 +13,7 @@
 #include "kvctl/migrate/live/live_import.h"
 #include "kvctl/connect/redis_login.h"
 #include "kvctl/migrate/live/source_check.h"
+#include "kvctl/migrate/live/source_setup.h"
 #include "kvctl/migrate/target/deadline.h"
 #include "kvctl/migrate/source/replica_link.h"
 
@@ -237,7 +238,10 @@ run_check(struct live_group *group)
 		if (source_check_replication(
 			&live->source, &live->facts, &err) != STATUS_OK ||
 		    source_check_later_steps(
-			&live->source, &live->facts, &err) != STATUS_OK)
+			&live->source, &live->facts, &err) != STATUS_OK ||
+		    source_setup_run(live->kvctl, &live->source,
+			&group->imports->targets, SETUP_PREVIEW,
+			&err) != STATUS_OK)
 			return kvctl_fail(&err);
 		source_replicas_check(&live->gate.replicas);
 		code = redis_check(live);
@@ -248,10 +252,22 @@ run_check(struct live_group *group)
 	    : kvctl_fail(&err);
 }
 
+static enum status
+run_setup(struct live_group *group, enum setup_step step, struct error *err)
+{
+	FOR_EACH_IMPORT(live, group)
+		if (source_setup_run(live->kvctl, &live->source,
+			&group->imports->targets, step, err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
 /* Checks all sources, and then copies one after the other. */
 static enum exit_code
 begin(struct live_group *group)
 {
+	bool switches =
+	    arguments_has(group->imports->kvctl->arguments, OPTION_SWITCH);
 	struct error err;
 
 	FOR_EACH_IMPORT(live, group) {
@@ -267,7 +283,9 @@ begin(struct live_group *group)
 			live_import_hint_finish();
 		return code;
 	}
-	if (live_group_check_layout(group, &err) != STATUS_OK)
+	if (live_group_check_layout(group, &err) != STATUS_OK ||
+	    run_setup(group, switches ? SETUP_REQUIRE : SETUP_PREVIEW, &err) !=
+		STATUS_OK)
 		return kvctl_fail(&err);
 	FOR_EACH_IMPORT(live, group)
 		if (live_import_begin(live, &err) != STATUS_OK)
@@ -338,7 +356,9 @@ run(struct live_group *group)
 	if (code == EXIT_DONE && first->compared > 0)
 		code = compare(group);
 	if (code == EXIT_DONE && arguments_has(arguments, OPTION_SWITCH))
-		return live_import_switch(group);
+		return run_setup(group, SETUP_COPY, &err) == STATUS_OK
+		    ? live_import_switch(group)
+		    : kvctl_fail(&err);
 	return code != EXIT_DONE || first->compared > 0 ? code : follow(group);
 }
 

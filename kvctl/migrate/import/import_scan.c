@@ -12,10 +12,12 @@
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cli/progress.h"
 #include "kvctl/connect/redis_login.h"
+#include "kvctl/migrate/live/source_setup.h"
 #include "kvctl/migrate/live/spool_directory.h"
 #include "kvctl/migrate/loader/import_run.h"
+#include "kvctl/migrate/source/redis_source.h"
 #include "kvctl/migrate/target/key_range.h"
-#include "common/client/redis/redis_address.h"
+#include "common/client/failover.h"
 #include "kvctl/migrate/import/redis_scan.h"
 
 static void
@@ -37,8 +39,8 @@ report_left_out(struct slice key)
 static void
 report_index(struct slice name, const struct error *err)
 {
-	import_print("note: the search index %.*s is not imported: %s",
-	    (int)name.size, (const char *)name.data, err->text);
+	kvctl_warn("the search index %.*s is not imported: %s", (int)name.size,
+	    (const char *)name.data, err->text);
 }
 
 /*
@@ -82,9 +84,22 @@ find_place(const struct kvctl *kvctl, const struct redis_address *address,
 }
 
 static enum status
-copy(const struct kvctl *kvctl, const struct redis_address *address,
+run_setup(const struct kvctl *kvctl, const struct import_scan *scan,
+    struct target_set *targets, enum setup_step step, struct error *err)
+{
+	struct redis_source source = {.address = &scan->address};
+	enum status status =
+	    source_setup_run(kvctl, &source, targets, step, err);
+
+	redis_source_deinit(&source);
+	return status;
+}
+
+static enum status
+copy(const struct kvctl *kvctl, struct target_set *targets,
     struct import_scan *out, struct error *err)
 {
+	const struct redis_address *address = &out->address;
 	struct progress progress = {.started_ms = moment_ms()};
 	char shard_path[PATH_BYTES_MAX];
 	const struct redis_scan_options options = {.address = address,
@@ -92,6 +107,9 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 	    .path = out->path,
 	    .shard_path = shard_path,
 	    .prefix = buffer_slice(&kvctl->keys.prefix),
+	    .omits_member_deadlines =
+		command_names_have(kvctl->arguments->options[OPTION_SKIP],
+		    slice_of_string("MEMBERTTL")),
 	    .on_left_out =
 		command_names_have(kvctl->arguments->options[OPTION_SKIP],
 		    slice_of_string("DUMP"))
@@ -109,6 +127,12 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 		    "redis://HOST/0");
 	if (find_place(kvctl, address, out, shard_path, err) != STATUS_OK)
 		return err->code;
+	/* The keys of an earlier copy are imported even without the source. */
+	if (run_setup(kvctl, out, targets,
+		import_is_check(kvctl) ? SETUP_PREVIEW : SETUP_REQUIRE,
+		err) != STATUS_OK &&
+	    !(out->was_there && failover_is_passing(err->code)))
+		return err->code;
 	if (out->was_there) {
 		import_print("resuming from the copy made at %s; delete %s to "
 			     "make a new one",
@@ -121,9 +145,13 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 	status = redis_scan_copy(&options, &counts, err);
 	progress_clear();
 	if (counts.has_indexes)
-		import_print("note: search indexes are copied as FT.INFO "
-			     "describes them, without aliases, synonyms, "
-			     "PHONETIC and TEMPORARY");
+		kvctl_warn("FT.INFO does not report the aliases of search "
+			   "indexes, PHONETIC and TEMPORARY, so those are "
+			   "unchecked and not copied");
+	if (counts.hides_indexes)
+		kvctl_warn("%s refuses FT._LIST, so its search indexes are "
+			   "unchecked and not copied",
+		    address->endpoint);
 	if (status != STATUS_OK || !counts.is_part)
 		return status;
 	out->is_part = true;
@@ -136,20 +164,35 @@ copy(const struct kvctl *kvctl, const struct redis_address *address,
 }
 
 enum exit_code
-import_scan_copy(
-    const struct kvctl *kvctl, const char *url, struct import_scan *out)
+import_scan_copy(const struct kvctl *kvctl, const char *url,
+    struct target_set *targets, struct import_scan *out)
 {
-	struct redis_address address;
 	struct error err;
-	enum status status;
 
 	*out = (struct import_scan){0};
-	if (redis_login_take(kvctl->arguments, url, &address, &err) !=
+	if (redis_login_take(kvctl->arguments, url, &out->address, &err) !=
 	    STATUS_OK)
 		return kvctl_say(EXIT_MISUSED, "%s", err.text);
-	status = copy(kvctl, &address, out, &err);
-	redis_address_deinit(&address);
-	return status == STATUS_OK ? EXIT_DONE : kvctl_fail(&err);
+	return copy(kvctl, targets, out, &err) == STATUS_OK ? EXIT_DONE
+							    : kvctl_fail(&err);
+}
+
+void
+import_scan_deinit(struct import_scan *scan)
+{
+	redis_address_deinit(&scan->address);
+}
+
+void
+import_scan_copy_setup(const struct kvctl *kvctl,
+    const struct import_scan *scan, struct target_set *targets)
+{
+	struct error err;
+
+	if (run_setup(kvctl, scan, targets, SETUP_COPY, &err) != STATUS_OK)
+		kvctl_shortfall("the keys are imported, but not the source's "
+				"users and settings: %s",
+		    err.text);
 }
 
 void

@@ -7,19 +7,32 @@
 
 #include <stdbool.h>
 
+#include "common/client/redis/redis_address.h"
 #include "common/os/path.h"
 #include "kvctl/cli/kvctl.h"
 
+struct target_set;
+
 struct import_scan {
+	struct redis_address address;
 	char path[PATH_BYTES_MAX]; /* of the copy */
 	bool was_there; /* it is that of an import that was ended */
 	bool is_part; /* the source is one of several masters of a cluster */
 	char begun[32]; /* when; later changes may be missing */
 };
 
-/* DONE when the copy is there; else why not, after it has said so. */
-enum exit_code import_scan_copy(
-    const struct kvctl *kvctl, const char *url, struct import_scan *out);
+/*
+ * DONE when the copy is there; else why not, after it has said so. Refuses a
+ * source whose users or settings the targets cannot get. *out needs
+ * import_scan_deinit() in any case.
+ */
+enum exit_code import_scan_copy(const struct kvctl *kvctl, const char *url,
+    struct target_set *targets, struct import_scan *out);
+void import_scan_deinit(struct import_scan *scan);
+
+/* Copies the users and settings after the keys. A failure is a shortfall. */
+void import_scan_copy_setup(const struct kvctl *kvctl,
+    const struct import_scan *scan, struct target_set *targets);
 
 /* All of it is imported: removes it, and says what may be missing. */
 void import_scan_end(const struct import_scan *scan);

@@ -207,16 +207,22 @@ static enum exit_code
 import_by_scan(struct import_options *options)
 {
 	struct import_counts counts = {0};
-	struct import_scan scan;
+	struct import_scan scan = {0};
 	enum exit_code code = check_scan_target(options);
 
 	if (code == EXIT_DONE)
-		code = import_scan_copy(options->kvctl, options->path, &scan);
-	if (code != EXIT_DONE)
+		code = import_scan_copy(
+		    options->kvctl, options->path, options->targets, &scan);
+	if (code != EXIT_DONE) {
+		import_scan_deinit(&scan);
 		return code;
+	}
 	options->path = scan.path;
 	options->goes_on = scan.was_there;
 	code = write_file(options, &counts);
+	if (code == EXIT_DONE && !options->is_dry_run)
+		import_scan_copy_setup(options->kvctl, &scan, options->targets);
+	import_scan_deinit(&scan);
 	if (counts.can_resume)
 		import_print(
 		    "the import is not complete; run it again to resume");

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/codec/append.h"
@@ -24,13 +25,6 @@
 #include "common/protocols/rdb/rdb_file.h"
 #include "common/protocols/rdb/resp_dump.h"
 
-/* From this version on the format is Valkey's own; before that it shared it. */
-#define RDB_VALKEY 80
-#define RDB_SHARED 11
-
-/* Behind the value a DUMP has its version in 16 bits, and a checksum. */
-#define DUMP_END_BYTES 10u
-
 /*
  * Keys that are asked for at a time. Their values wait in the memory of the
  * server, so there are fewer where these are large.
@@ -41,8 +35,10 @@
 
 #define WRITE_BYTES (1u << 20)
 #define LIBRARIES_MAX 100000
+#define VERSION_MAX 999 /* that the header of a file can have */
 
 #define RUN_ID_BYTES 64
+#define VERSION_BYTES 32
 #define KVROCKS_NO_DUMP "ERR Invalid or Not supported object type"
 
 struct scan {
@@ -50,6 +46,7 @@ struct scan {
 	struct redis_client *client;
 	char run_id[RUN_ID_BYTES];
 	bool is_node; /* the source is a kvstore */
+	char dragonfly_version[VERSION_BYTES]; /* "" for other servers */
 	struct file *file;
 	struct buffer output; /* the next bytes of the file */
 	struct buffer undumped; /* the keys of a round that have no DUMP */
@@ -76,19 +73,19 @@ static enum status
 add_entry(struct scan *scan, struct slice key, int64_t ttl_ms,
     struct slice dump, struct error *err)
 {
-	size_t size = dump.size - DUMP_END_BYTES;
 	uint32_t version;
 
-	if (dump.size <= DUMP_END_BYTES)
+	if (dump.size <= RESP_DUMP_FOOTER_BYTES)
 		return error_set(
 		    err, STATUS_INVALID, "the reply to DUMP is malformed");
-	version =
-	    (uint32_t)dump.data[size] | (uint32_t)dump.data[size + 1] << 8;
+	version = resp_dump_version(dump);
 	if (version > scan->version)
 		scan->version = version;
-	rdb_file_append_key(&scan->output, key,
+	rdb_file_append_foreign_key(&scan->output, key,
 	    ttl_ms < 0 ? 0 : clock_wall_ms(&clock_system) + (uint64_t)ttl_ms,
-	    slice_of(dump.data, size));
+	    slice_of(dump.data, dump.size - RESP_DUMP_FOOTER_BYTES),
+	    scan->dragonfly_version[0] != '\0' ? RDB_OF_DRAGONFLY
+					       : rdb_product_of(version));
 	scan->counts->keys++;
 	return buffer_size(&scan->output) < WRITE_BYTES ? STATUS_OK
 							: write_out(scan, err);
@@ -132,7 +129,8 @@ add_document(struct scan *scan, struct slice key, int64_t ttl_ms,
 
 	opaque_begin(&value, type);
 	buffer_append_slice(&value, text);
-	CHECK(resp_dump_encode(RDB_SHARED, type, buffer_slice(&value), &dump));
+	CHECK(resp_dump_encode(
+	    RESP_DUMP_ANY_VERSION, type, buffer_slice(&value), &dump));
 	status = add_entry(scan, key, ttl_ms, buffer_slice(&dump), err);
 	buffer_deinit(&value);
 	buffer_deinit(&dump);
@@ -238,6 +236,22 @@ has_all_slots(struct redis_client *client)
 	return is_alone;
 }
 
+/* KeyDB counts a key with deadlines of members among those that expire. */
+static bool
+may_hide_member_deadlines(struct slice info)
+{
+	struct slice line;
+	struct slice keys;
+
+	if (redis_info_find(info, "mvcc_depth").size == 0)
+		return false;
+	while (text_cut_line(&info, &line))
+		if (text_take(&line, "db") && text_cut(&line, ',', &keys) &&
+		    text_take(&line, "expires=") && !text_take(&line, "0"))
+			return true;
+	return false;
+}
+
 /*
  * Connects. Refuses a server on which SCAN would succeed without all keys, and
  * one that has restarted, because its cursors are then different.
@@ -262,6 +276,12 @@ connect_server(struct scan *scan, struct error *err)
 		    "the source is a replica whose link to its master is down, "
 		    "so it may lack keys; use the master, or promote this "
 		    "replica with REPLICAOF NO ONE");
+	if (!scan->options->omits_member_deadlines &&
+	    may_hide_member_deadlines(info))
+		return error_set(err, STATUS_INVALID,
+		    "KeyDB's DUMP omits the deadlines of EXPIREMEMBER, and the "
+		    "source may have some; import it without --scan, or accept "
+		    "their loss with --skip MEMBERTTL");
 	id = redis_info_find(info, "run_id");
 	/* Kvrocks has no run id. */
 	if (id.size == 0)
@@ -273,6 +293,8 @@ connect_server(struct scan *scan, struct error *err)
 		    "again");
 	text_copy(scan->run_id, sizeof(scan->run_id), id);
 	scan->is_node = redis_info_find(info, "kvstore_version").size > 0;
+	text_copy(scan->dragonfly_version, sizeof(scan->dragonfly_version),
+	    redis_info_find(info, "dragonfly_version"));
 	scan->libraries = redis_info_number(info, "number_of_libraries");
 	scan->counts->is_part = redis_info_is(info, "cluster_enabled", "1") &&
 	    !has_all_slots(scan->client);
@@ -302,6 +324,22 @@ copy_next(struct scan *scan, uint64_t *cursor, struct error *err)
 	return status;
 }
 
+/* Without its synonyms, an index would find fewer documents. */
+static enum status
+check_synonyms(struct scan *scan, struct slice name, struct error *err)
+{
+	const struct redis_reply *terms;
+
+	if (scan->is_node)
+		return STATUS_OK;
+	redis_client_send_on(scan->client, name, "FT.SYNDUMP @");
+	if (redis_client_receive(scan->client, &terms, err) != STATUS_OK)
+		return err->code;
+	return terms->type == REDIS_REPLY_ARRAY && terms->count > 0
+	    ? error_set(err, STATUS_INVALID, "synonyms are not supported")
+	    : STATUS_OK;
+}
+
 static enum status
 copy_index(struct scan *scan, unsigned database, struct slice name,
     struct buffer *out, struct error *err)
@@ -310,9 +348,13 @@ copy_index(struct scan *scan, unsigned database, struct slice name,
 	enum status status = index_info_read(scan->client, name, &script, err);
 
 	if (status == STATUS_OK)
+		status = check_synonyms(scan, name, err);
+	if (status == STATUS_OK) {
 		rdb_file_append_index(out, database, buffer_slice(&script));
-	else if (status == STATUS_INVALID)
+	} else if (status == STATUS_INVALID) {
+		rdb_file_append_omitted_index(out, name);
 		scan->options->on_index_left_out(name, err);
+	}
 	scan->counts->has_indexes |= status == STATUS_OK;
 	buffer_deinit(&script);
 	return status == STATUS_INVALID ? STATUS_OK : status;
@@ -333,8 +375,11 @@ copy_indexes(struct scan *scan, unsigned database, struct error *err)
 	if (database != 0 && !scan->is_node)
 		return STATUS_OK;
 	redis_client_send_line(scan->client, "FT._LIST");
-	if (redis_server_receive(scan->client, &reply, err) != STATUS_OK)
+	if (redis_server_receive(scan->client, &reply, err) != STATUS_OK) {
+		scan->counts->hides_indexes |=
+		    redis_client_has_error(scan->client, "NOPERM");
 		return reply != NULL ? STATUS_OK : err->code;
+	}
 	for (uint32_t i = 1; i < reply->span; i++)
 		sized_append(&names, reply[i].text);
 	rest = buffer_slice(&names);
@@ -448,9 +493,9 @@ complete(struct scan *scan, struct error *err)
 	if (write_out(scan, err) != STATUS_OK ||
 	    file_truncate(scan->file, scan->counts->bytes, err) != STATUS_OK)
 		return err->code;
-	/* Valkey differs from the shared format only by new types. */
-	snprintf(header, sizeof(header), "REDIS%04u",
-	    scan->version < RDB_VALKEY ? scan->version : RDB_SHARED);
+	snprintf(header, sizeof(header),
+	    scan->version < RDB_VERSION_VALKEY ? "REDIS%04u" : "VALKEY%03u",
+	    (unsigned)u64_min(scan->version, VERSION_MAX));
 	return file_write_at(
 	    scan->file, 0, slice_of(header, RDB_MAGIC_BYTES), err);
 }
@@ -459,8 +504,12 @@ static enum status
 fill(struct scan *scan, struct error *err)
 {
 	buffer_append(&scan->output, "REDIS0006", RDB_MAGIC_BYTES);
-	if (connect_server(scan, err) != STATUS_OK ||
-	    copy_libraries(scan, err) != STATUS_OK ||
+	if (connect_server(scan, err) != STATUS_OK)
+		return err->code;
+	if (scan->dragonfly_version[0] != '\0')
+		rdb_file_append_dragonfly(
+		    &scan->output, slice_of_string(scan->dragonfly_version));
+	if (copy_libraries(scan, err) != STATUS_OK ||
 	    copy_databases(scan, err) != STATUS_OK)
 		return err->code;
 	return complete(scan, err);

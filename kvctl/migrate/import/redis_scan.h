@@ -25,6 +25,7 @@ struct redis_scan_counts {
 	uint64_t bytes; /* of the file */
 	bool is_part; /* of a Redis Cluster, whose other nodes have more */
 	bool has_indexes; /* which the file has as FT.INFO describes them */
+	bool hides_indexes; /* the user may not list them */
 };
 
 struct redis_scan_options {
@@ -34,9 +35,10 @@ struct redis_scan_options {
 	const char *path; /* of the file */
 	const char *shard_path; /* replaces `path` if the copy `is_part` */
 	struct slice prefix; /* of the keys; empty: all */
+	bool omits_member_deadlines; /* otherwise a KeyDB may be refused */
 	/* Receives each key that DUMP refuses. NULL: such a key is an error. */
 	void (*on_left_out)(struct slice key);
-	/* Gets each index whose FT.INFO the source refuses. */
+	/* Gets each index that the file records as omitted. */
 	void (*on_index_left_out)(struct slice name, const struct error *err);
 	/* Called after each write to the file. */
 	void (*on_progress)(

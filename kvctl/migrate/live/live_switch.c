@@ -358,6 +358,8 @@ live_import_finish_alone(struct live_group *group)
 				     "; any later ones are lost",
 			    stream_applier_count(live->applier).position);
 	}
+	kvctl_warn("only --switch copies the source's users and settings; set "
+		   "up on the node those that your applications need");
 	if (is_whole)
 		return live_import_finish(group);
 	/* Without a decision, so that a later run does not report success. */

@@ -1,6 +1,6 @@
 #include "kvctl/migrate/live/source_check.h"
 
-#include "kvctl/migrate/loader/import_run.h"
+#include "kvctl/cli/kvctl.h"
 #include "kvctl/migrate/stream/document_reader.h"
 #include "common/client/redis/redis_address.h"
 #include "common/client/redis/redis_reply.h"
@@ -24,9 +24,8 @@ check_memory(const struct source_facts *facts, struct error *err)
 	if (facts->evicts &&
 	    facts->backlog_bytes <=
 		facts->used_bytes_max / 100 * EVICTED_PERCENT_MAX) {
-		import_print(
-		    "warning: the source is at its maxmemory, and will evict "
-		    "up to %.1f MB of keys for its replication backlog",
+		kvctl_warn("the source is at its maxmemory, and will evict "
+			   "up to %.1f MB of keys for its replication backlog",
 		    backlog_mb);
 		return STATUS_OK;
 	}
@@ -47,8 +46,8 @@ source_check_replication(
 	    check_memory(out, err) != STATUS_OK)
 		return err->code;
 	if (out->needs_replicas)
-		import_print(
-		    "warning: the source counts this import as a replica for "
+		kvctl_warn(
+		    "the source counts this import as a replica for "
 		    "min-replicas-to-write, so it accepts writes with one real "
 		    "replica fewer than that setting asks for");
 	return STATUS_OK;
@@ -94,8 +93,8 @@ check_document_reads(struct redis_source *source, struct error *err)
 	    source->reply == NULL)
 		return err->code;
 	if (slice_starts_with(source->reply->text, slice_of_string("NOPERM")))
-		import_print(
-		    "note: %s refuses JSON.GET; if clients edit documents, the "
+		kvctl_note(
+		    "%s refuses JSON.GET; if clients edit documents, the "
 		    "import needs " DOCUMENT_READER_RIGHTS,
 		    source->address->endpoint);
 	return STATUS_OK;
@@ -124,15 +123,15 @@ source_check_later_steps(struct redis_source *source,
 		source->address->lookup != REDIS_SENTINEL, err) != STATUS_OK) {
 		if (err->code != STATUS_INVALID)
 			return err->code;
-		import_print("note: %s", err->text);
+		kvctl_note("%s", err->text);
 	}
 	for (size_t i = 0; i < sizeof(rights) / sizeof(rights[0]); i++) {
 		if (redis_source_allows(
 			source, rights[i].probe, &is_allowed, err) != STATUS_OK)
 			return err->code;
 		if (!is_allowed)
-			import_print("note: %s refuses %s",
-			    source->address->endpoint, rights[i].note);
+			kvctl_note("%s refuses %s", source->address->endpoint,
+			    rights[i].note);
 	}
 	return check_document_reads(source, err);
 }

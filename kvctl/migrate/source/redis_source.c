@@ -175,6 +175,8 @@ parse_facts(struct slice info, struct source_facts *out)
 	    .needs_replicas =
 		redis_info_find(info, "min_slaves_good_slaves").size > 0,
 	};
+	text_copy(out->eviction_policy, sizeof(out->eviction_policy),
+	    redis_info_find(info, "maxmemory_policy"));
 	parse_version(info, out);
 	parse_replication(info, &out->replication);
 	redis_info_databases(info, &out->databases);

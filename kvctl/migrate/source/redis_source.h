@@ -22,6 +22,7 @@ struct redis_client;
 struct redis_reply;
 
 #define SOURCE_VERSION_BYTES_MAX 32
+#define SOURCE_POLICY_BYTES_MAX 32
 #define SOURCE_UNDO_BYTES_MAX 100
 
 /* Zeroed but for one of the first two fields, which are borrowed. */
@@ -57,6 +58,7 @@ struct source_facts {
 	uint64_t used_bytes; /* memory; a copy has less, as a rule */
 	uint64_t used_bytes_max; /* maxmemory; 0: no limit */
 	bool evicts; /* at maxmemory; otherwise it refuses writes */
+	char eviction_policy[SOURCE_POLICY_BYTES_MAX];
 	struct redis_databases databases;
 	uint64_t backlog_bytes; /* repl-backlog-size; 0: unknown */
 	bool has_backlog; /* otherwise the first replica allocates it */

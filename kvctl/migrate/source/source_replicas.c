@@ -4,6 +4,7 @@
 
 #include "common/base/array.h"
 #include "common/base/text.h"
+#include "kvctl/cli/kvctl.h"
 #include "kvctl/migrate/source/cluster_layout.h"
 #include "common/client/redis/redis_address.h"
 #include "common/client/redis/redis_reply.h"
@@ -154,7 +155,7 @@ find_replicas(struct source_replicas *replicas)
 
 	if (add_cluster_nodes(replicas, &err) != STATUS_OK ||
 	    add_connected(replicas, replicas->master, &err) != STATUS_OK)
-		replicas->report("warning: cannot list the replicas of %s: %s",
+		kvctl_warn("cannot list the replicas of %s: %s",
 		    replicas->master->address->endpoint, err.text);
 	/* The array grows during this loop. */
 	for (unsigned i = 0; i < replicas->count; i++) {
@@ -168,12 +169,11 @@ find_replicas(struct source_replicas *replicas)
 }
 
 static void
-report_open(const struct source_replicas *replicas,
-    struct source_replica *replica, const struct error *reason)
+report_open(struct source_replica *replica, const struct error *reason)
 {
 	replica->stays_open = true;
-	replicas->report(
-	    "warning: after the cutover, the replica %s will accept writes if "
+	kvctl_warn(
+	    "after the cutover, the replica %s will accept writes if "
 	    "it is promoted (%s); stop it before its master, or run CONFIG SET "
 	    "min-replicas-to-write 1000000 there",
 	    replica->address.endpoint, reason->text);
@@ -185,8 +185,8 @@ source_replicas_check(struct source_replicas *replicas)
 	find_replicas(replicas);
 	for (unsigned i = 0; i < replicas->count; i++)
 		if (replicas->all[i]->failure.code != STATUS_OK)
-			report_open(replicas, replicas->all[i],
-			    &replicas->all[i]->failure);
+			report_open(
+			    replicas->all[i], &replicas->all[i]->failure);
 }
 
 const char *
@@ -219,7 +219,7 @@ source_replicas_refuse_writes(struct source_replicas *replicas)
 			    "it is promoted; %s undoes that",
 			    replica->address.endpoint, replica->facts.undo);
 		else
-			report_open(replicas, replica, &err);
+			report_open(replica, &err);
 	}
 }
 
@@ -234,8 +234,8 @@ source_replicas_allow_writes(struct source_replicas *replicas)
 		if (err.code != STATUS_OK ||
 		    redis_source_allow_writes(&replica->source, &err) !=
 			STATUS_OK)
-			replicas->report(
-			    "warning: cannot restore the settings of the "
+			kvctl_warn(
+			    "cannot restore the settings of the "
 			    "replica %s (%s); check its min-replicas-to-write",
 			    replica->address.endpoint, err.text);
 	}

@@ -583,6 +583,20 @@ take_select(struct stream_applier *applier,
 	return STATUS_OK;
 }
 
+/* KeyDB's PEXPIREMEMBERAT key member time. It fails unless that is a hash. */
+static enum status
+add_member_deadline(struct stream_applier *applier,
+    struct stream_command command, struct error *err)
+{
+	const struct slice words[] = {slice_of_string("HPEXPIREAT"),
+	    command.words[1], command.words[3], slice_of_string("FIELDS"),
+	    slice_of_string("1"), command.words[2]};
+
+	command.words = words;
+	command.count = sizeof(words) / sizeof(words[0]);
+	return add_change(applier, &command, err);
+}
+
 static enum status
 take(struct stream_applier *applier, const struct stream_command *command,
     struct error *err)
@@ -605,6 +619,8 @@ take(struct stream_applier *applier, const struct stream_command *command,
 		leave_out(applier, name);
 		return STATUS_OK;
 	}
+	if (slice_is_word(name, "PEXPIREMEMBERAT") && command->count == 4)
+		return add_member_deadline(applier, *command, err);
 	return index_change_is(command->words, command->count)
 	    ? take_index_change(applier, command, err)
 	    : add_change(applier, command, err);

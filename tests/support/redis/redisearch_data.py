@@ -29,7 +29,9 @@ def vector(name: str, encoding: int, is_hnsw: bool) -> Parts:
                      *([100, 1024] if encoding < 25 else []))
     return field(name, VECTOR, 8, *([2, 1, 0] if encoding > 21 else [1]),
                  *shape, *([100] if encoding < 25 else []), 40, 250, 20,
-                 *([0.01] if encoding >= 25 else []))
+                 *([0.01] if encoding >= 25 else []),
+                 *([1, 1024] if encoding >= 28 else []),
+                 *([1] if encoding >= 27 else []))
 
 
 def index(name: str, *fields: Parts, encoding: int = 26, language: int = 0,
