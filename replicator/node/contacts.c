@@ -268,11 +268,6 @@ contacts_update(struct replicator *replicator)
 	    core_configuration(replicator->core);
 	uint64_t index = core_configuration_index(replicator->core);
 
-	/*
-	 * A request to join may be from before its sender was added, and must
-	 * not outlive a removal. Nodes that still wait repeat theirs.
-	 */
-	memset(replicator->strangers, 0, sizeof(replicator->strangers));
 	for (size_t i = 0; i < TRANSPORT_PEERS_MAX; i++) {
 		struct contact *contact = &replicator->contacts[i];
 		const struct server *server;

@@ -164,6 +164,11 @@ network_update(struct replicator *replicator)
 {
 	replicator->known_configuration =
 	    core_configuration_index(replicator->core);
+	/*
+	 * A request to join may be from before its sender was added, and must
+	 * not outlive a removal. Nodes that still wait repeat theirs.
+	 */
+	memset(replicator->strangers, 0, sizeof(replicator->strangers));
 	contacts_update(replicator);
 	if (!replicator->options.has_members_file)
 		compare_lists(replicator);
