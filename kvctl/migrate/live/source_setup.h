@@ -5,7 +5,7 @@
  *
  * Each one is copied to the node, or named. An item that cannot be copied is a
  * loss, unless --skip has ACL or CONFIG, alone or with its name, as in ACL:bob.
- * What the source does not let the import read is reported as unchecked.
+ * Items that the source refuses to list are reported as unchecked.
  */
 #ifndef KVCTL_MIGRATE_LIVE_SOURCE_SETUP_H
 #define KVCTL_MIGRATE_LIVE_SOURCE_SETUP_H
