@@ -65,11 +65,13 @@ $(call library,kvctl,\
     migrate/export/export_volume.c migrate/export/export_writer.c \
     migrate/formats/aof_files.c migrate/formats/import_commands.c \
     migrate/formats/import_contents.c migrate/formats/import_csv.c \
+    migrate/formats/import_dump.c migrate/formats/import_input.c \
     migrate/formats/import_item.c migrate/formats/import_json.c \
     migrate/formats/import_rdb.c migrate/formats/import_reader.c \
     migrate/formats/import_rows.c migrate/formats/long_line.c \
     migrate/import/import_aof.c migrate/import/import_finish.c \
     migrate/import/import_redis.c migrate/import/import_scan.c \
+    migrate/import/import_sources.c \
     migrate/import/import_verb.c migrate/import/redis_scan.c \
     migrate/indexes/index_changes.c migrate/indexes/index_copy.c \
     migrate/indexes/index_info.c \
@@ -82,6 +84,7 @@ $(call library,kvctl,\
     migrate/live/source_settings.c migrate/live/source_setup.c \
     migrate/live/source_users.c \
     migrate/loader/import_documents.c migrate/loader/import_indexes.c \
+    migrate/loader/import_position.c migrate/loader/import_replace.c \
     migrate/loader/import_run.c migrate/loader/import_targets.c \
     migrate/source/cluster_layout.c migrate/source/redis_connect.c \
     migrate/source/redis_source.c migrate/source/replica_link.c \

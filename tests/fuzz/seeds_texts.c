@@ -39,6 +39,19 @@ seed_text(void)
 		seed_write_text("text", texts[i]);
 }
 
+static void
+seed_dumps(void)
+{
+	seed_write_text("import_dump",
+	    "\x05{\"header\":{\"cluster_id\":1},\"kvs\":[{\"key\":\"YQ==\","
+	    "\"version\":1,\"value\":\"MQ==\"},{\"key\":\"Yg==\","
+	    "\"lease\":7}],\"more\":true,\"count\":\"3\"}\n");
+	seed_write_text("import_dump",
+	    "\x0f[\n{\"key\": \"\\u003ca\", \"flags\": 42, \"value\": \"\"},"
+	    "{\"Key\":\"b\",\"Value\":null,\"Session\":\"s\","
+	    "\"namespace\":\"n\"}]");
+}
+
 /* Each begins with the size of the pieces in which it comes. */
 static void
 seed_imports(void)
@@ -123,4 +136,5 @@ seeds_texts(void)
 	seed_yaml();
 	seed_text();
 	seed_imports();
+	seed_dumps();
 }

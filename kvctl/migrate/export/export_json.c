@@ -23,21 +23,35 @@ export_json_deinit(struct export_json *json)
 	*json = (struct export_json){0};
 }
 
+/* Closes the previous line, which is now known not to be the last. */
+static void
+open_line(struct export_json *json, struct buffer *out)
+{
+	if (json->has_open_line)
+		buffer_append_slice(out,
+		    slice_of_string(json->has_closed_line ? "}\n"
+							  : IMPORT_JSON_FIRST
+			    "\n"));
+	json->has_closed_line |= json->has_open_line;
+	json->has_open_line = true;
+	buffer_append_byte(out, '{');
+}
+
 void
-export_json_add_library(
+export_json_add_library(struct export_json *json,
     const struct function_library *library, struct buffer *out)
 {
-	buffer_append_byte(out, '{');
+	open_line(json, out);
 	value_json_append_text(out, IMPORT_JSON_LIBRARY, library->name);
 	buffer_append_byte(out, ',');
 	value_json_append_text(out, "value", library->code);
-	buffer_append(out, "}\n", 2);
 }
 
 static void
-begin_line(const struct frame_export_item *item, struct buffer *out)
+begin_line(struct export_json *json, const struct frame_export_item *item,
+    struct buffer *out)
 {
-	buffer_append_byte(out, '{');
+	open_line(json, out);
 	if (item->database != 0)
 		buffer_printf(out, "\"db\":%u,", item->database);
 	value_json_append_text(out, "key", item->key);
@@ -48,16 +62,17 @@ static void
 end_line(const struct frame_export_item *item, struct buffer *out)
 {
 	if (item->deadline_ms == 0)
-		buffer_append(out, ",\"deadline_ms\":null}\n", 21);
+		buffer_append(out, ",\"deadline_ms\":null", 19);
 	else
 		buffer_printf(
-		    out, ",\"deadline_ms\":%" PRIu64 "}\n", item->deadline_ms);
+		    out, ",\"deadline_ms\":%" PRIu64, item->deadline_ms);
 }
 
 void
-export_json_add_value(const struct frame_export_item *item, struct buffer *out)
+export_json_add_value(struct export_json *json,
+    const struct frame_export_item *item, struct buffer *out)
 {
-	begin_line(item, out);
+	begin_line(json, item, out);
 	value_json_append(out, (enum value_type)item->type, item->value);
 	end_line(item, out);
 }
@@ -99,7 +114,7 @@ export_json_end_pass(struct export_json *json, unsigned pass,
 	enum value_type type = (enum value_type)item->type;
 
 	if (pass == PASS_SURVEY) {
-		begin_line(item, out);
+		begin_line(json, item, out);
 		json->writer = value_json_begin(
 		    out, value_type_stored(type), !json->needs_base64);
 		return;
@@ -111,7 +126,8 @@ export_json_end_pass(struct export_json *json, unsigned pass,
 	if (json->has_deadlines)
 		buffer_append_byte(out, '}');
 	end_line(item, out);
-	export_json_deinit(json);
+	buffer_deinit(&json->writer.extra);
+	json->needs_base64 = json->has_deadlines = false;
 }
 
 void
@@ -132,18 +148,41 @@ export_json_shorten_line(struct buffer *line)
 	buffer_printf(line, "\",\"value\":\"\"}\n");
 }
 
+static void
+add_expired(struct export_json *json, uint8_t database, struct slice key,
+    struct slice value, struct buffer *out)
+{
+	const struct frame_export_item item = {.database = database,
+	    .key = key,
+	    .deadline_ms = IMPORT_JSON_EXPIRED_MS};
+
+	begin_line(json, &item, out);
+	value_json_append_text(out, "value", value);
+	end_line(&item, out);
+}
+
 void
-export_json_add_index(const struct listed_index *index, struct buffer *out)
+export_json_add_index(struct export_json *json,
+    const struct listed_index *index, struct buffer *out)
 {
 	struct buffer key = {0};
 
 	buffer_append_slice(&key, slice_of_string(IMPORT_JSON_INDEX_PREFIX));
 	buffer_append_slice(&key, index->name);
-	begin_line(&(struct frame_export_item){.database = index->database,
-		       .key = buffer_slice(&key)},
-	    out);
-	value_json_append_text(out, "value", index->script);
-	buffer_printf(
-	    out, ",\"deadline_ms\":%d}\n", IMPORT_JSON_INDEX_DEADLINE_MS);
+	add_expired(
+	    json, index->database, buffer_slice(&key), index->script, out);
 	buffer_deinit(&key);
+}
+
+void
+export_json_finish(
+    struct export_json *json, bool is_whole_store, struct buffer *out)
+{
+	if (!json->has_open_line)
+		add_expired(json, 0, slice_of_string(IMPORT_JSON_FILLER_KEY),
+		    slice_of_string(""), out);
+	buffer_printf(out, "%s\n",
+	    is_whole_store              ? IMPORT_JSON_LAST_OF_STORE
+		: json->has_closed_line ? IMPORT_JSON_LAST
+					: "}");
 }

@@ -69,10 +69,12 @@ take_up(struct export *export, struct buffer *line, struct error *err)
 	export_json_shorten_line(line);
 	text.rest = buffer_slice(line);
 	is_item = import_json_next(&json, &text, &last, err) == IMPORT_ITEM;
-	/* Likewise for search indexes. */
+	/* Likewise for search indexes, and for the filler. */
 	if (is_item &&
-	    slice_starts_with(
-		last.key, slice_of_string(IMPORT_JSON_INDEX_PREFIX))) {
+	    (slice_starts_with(
+		 last.key, slice_of_string(IMPORT_JSON_INDEX_PREFIX)) ||
+		slice_equal(
+		    last.key, slice_of_string(IMPORT_JSON_FILLER_KEY)))) {
 		import_json_deinit(&json);
 		return export_target_truncate(&export->writer.target, 0, err);
 	}
@@ -247,6 +249,18 @@ finish(struct export *export, enum status status, struct error *err)
 	return EXIT_DONE;
 }
 
+static bool
+is_whole_store(const struct export *export)
+{
+	const struct arguments *arguments = export->kvctl->arguments;
+
+	return !kvctl_has_key_range(export->kvctl) &&
+	    !arguments_has(arguments, OPTION_DB) &&
+	    !arguments_has(arguments, OPTION_SHARD) &&
+	    !arguments_has(arguments, OPTION_SKIP) &&
+	    export->source.forbidden_count == 0;
+}
+
 static enum exit_code
 run(struct export *export)
 {
@@ -300,6 +314,7 @@ run(struct export *export)
 		return kvctl_say(
 		    code, "the export may lack keys; run it again");
 	}
+	export->writer.is_whole_store = is_whole_store(export);
 	if (status == STATUS_OK)
 		status = export_writer_finish(&export->writer, &err);
 	return finish(export, status, &err);

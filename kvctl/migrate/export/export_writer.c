@@ -71,11 +71,13 @@ export_writer_begin(struct export_writer *writer, struct slice store_id,
 	struct slice rest = buffer_slice(&libraries->bytes);
 	struct function_library library;
 
+	writer->json.has_closed_line = writer->target.size_bytes > 0;
 	if (writer->is_rdb)
 		export_rdb_begin(&writer->rdb, store_id, &writer->output);
 	while (function_library_next(&rest, &library)) {
 		if (!writer->is_rdb)
-			export_json_add_library(&library, &writer->output);
+			export_json_add_library(
+			    &writer->json, &library, &writer->output);
 		else if (add_rdb_library(writer, &library, err) != STATUS_OK)
 			return err->code;
 	}
@@ -95,7 +97,8 @@ export_writer_add_indexes(
 			rdb_file_append_index(
 			    &writer->output, index.database, index.script);
 		else
-			export_json_add_index(&index, &writer->output);
+			export_json_add_index(
+			    &writer->json, &index, &writer->output);
 	}
 }
 
@@ -119,7 +122,7 @@ add_value(struct export_writer *writer, const struct frame_export_item *item,
 	if (writer->is_rdb)
 		return export_rdb_add_value(
 		    &writer->rdb, item, &writer->output, err);
-	export_json_add_value(item, &writer->output);
+	export_json_add_value(&writer->json, item, &writer->output);
 	return STATUS_OK;
 }
 
@@ -245,6 +248,9 @@ export_writer_finish(struct export_writer *writer, struct error *err)
 		return err->code;
 	if (writer->is_rdb)
 		export_rdb_end(&writer->rdb, &writer->output);
+	else
+		export_json_finish(
+		    &writer->json, writer->is_whole_store, &writer->output);
 	if (export_writer_flush(writer, err) != STATUS_OK)
 		return err->code;
 	return check_target(

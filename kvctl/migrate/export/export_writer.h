@@ -24,6 +24,7 @@ struct export_writer {
 	struct export_json json;
 	struct buffer output; /* not written yet */
 	struct progress progress;
+	bool is_whole_store; /* set before export_writer_finish() */
 	bool is_unwritable;
 	bool has_documents;
 	bool has_indexes;

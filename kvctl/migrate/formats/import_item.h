@@ -26,6 +26,16 @@ struct frame_request;
 	" is not valid UTF-8: name the file's encoding, such as --encoding " \
 	"WINDOWS-1252"
 
+enum import_form {
+	IMPORT_FORM_UNKNOWN, /* detect from the start of the file */
+	IMPORT_FORM_JSON,
+	IMPORT_FORM_CSV,
+	IMPORT_FORM_COMMANDS,
+	IMPORT_FORM_ETCD,
+	IMPORT_FORM_CONSUL,
+	IMPORT_FORM_RDB, /* is always detected */
+};
+
 /* Readers take what they are done with off the front of `rest`. */
 struct import_text {
 	struct slice rest;

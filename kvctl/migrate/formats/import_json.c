@@ -13,9 +13,9 @@
 #define BYTES_SEEN_MAX (64u << 10)
 
 #define OF_ETCD                                                         \
-	"this is base64 output of etcdctl -w json; jq -c '.kvs[] | "    \
-	"{key_b64: .key, value_b64: (.value // \"\")}' converts it to " \
-	"entries"
+	"this is base64 output of etcdctl -w json; import all of that " \
+	"output, "                                                      \
+	"with --format etcd"
 
 /* The next token that is expected among the members of an object ... */
 enum due {
@@ -36,7 +36,7 @@ static const char *const missing[] = {
 bool
 import_json_is_index(const struct frame_request *item)
 {
-	return item->ttl_ms == IMPORT_JSON_INDEX_DEADLINE_MS &&
+	return item->ttl_ms == IMPORT_JSON_EXPIRED_MS &&
 	    item->opcode == FRAME_OPCODE_PUT &&
 	    (item->flags & FRAME_TTL_IS_DEADLINE) != 0 &&
 	    slice_starts_with(
@@ -168,8 +168,7 @@ is_word(struct slice word)
 
 /* Has jansson replace the escapes of a string. */
 static enum status
-decode(struct import_json *json, struct slice token, struct slice *out,
-    struct error *err)
+decode(json_t **texts, struct slice token, struct slice *out, struct error *err)
 {
 	struct buffer copy = {0};
 	json_error_t error;
@@ -191,17 +190,16 @@ decode(struct import_json *json, struct slice token, struct slice *out,
 			  "in key_b64 or value_b64"
 			: "a string has an invalid JSON escape; write a "
 			  "backslash as \\\\");
-	if (json->texts == NULL)
-		json->texts = json_array();
-	json_array_append_new(json->texts, text);
+	if (*texts == NULL)
+		*texts = json_array();
+	json_array_append_new(*texts, text);
 	*out = slice_of(json_string_value(text), json_string_length(text));
 	return STATUS_OK;
 }
 
-/* The text that a token stands for; null is one without data. */
-static enum status
-read_text(struct import_json *json, struct slice token, struct slice *out,
-    struct error *err)
+enum status
+import_json_read_text(
+    json_t **texts, struct slice token, struct slice *out, struct error *err)
 {
 	size_t ignored;
 
@@ -220,7 +218,7 @@ read_text(struct import_json *json, struct slice token, struct slice *out,
 		    "a string" IMPORT_NOT_UTF8
 		    ", or write bytes in key_b64 and value_b64");
 	return memchr(out->data, '\\', out->size) != NULL
-	    ? decode(json, token, out, err)
+	    ? decode(texts, token, out, err)
 	    : STATUS_OK;
 }
 
@@ -340,7 +338,8 @@ read_member(struct import_json *json, enum import_field field, unsigned index,
 	if (field == IMPORT_ELEMENTS)
 		return read_elements(
 		    json, elements_json_find(name), token, out, err);
-	return read_text(json, token, &text, err) == STATUS_OK
+	return import_json_read_text(&json->texts, token, &text, err) ==
+		STATUS_OK
 	    ? import_entry_set(&json->entry, field, text, out, err)
 	    : err->code;
 }
@@ -500,8 +499,10 @@ read_pair(
 {
 	struct slice value;
 
-	if (read_text(json, json->tokens[0], &out->key, err) != STATUS_OK ||
-	    read_text(json, json->tokens[1], &value, err) != STATUS_OK ||
+	if (import_json_read_text(
+		&json->texts, json->tokens[0], &out->key, err) != STATUS_OK ||
+	    import_json_read_text(&json->texts, json->tokens[1], &value, err) !=
+		STATUS_OK ||
 	    import_entry_set(&json->entry, IMPORT_VALUE, value, out, err) !=
 		STATUS_OK)
 		return err->code;
@@ -513,7 +514,8 @@ read_pair(
  * continues with the next line.
  */
 static enum import_found
-pass_over_line(const struct import_json *json, struct import_text *text)
+pass_over_line(
+    const struct import_json *json, struct import_text *text, struct error *err)
 {
 	struct slice next = text->rest;
 	struct slice line;
@@ -521,6 +523,9 @@ pass_over_line(const struct import_json *json, struct import_text *text)
 	if (json->in_list || json->in_map)
 		return IMPORT_BROKEN;
 	(void)text_cut(&next, '\n', &line);
+	/* The last line has only the end that the reader gives it. */
+	if (next.size == 0 && text->is_whole && !text_take_suffix(&line, "}"))
+		return import_cut(text, err);
 	next = text_skip_whitespace(next);
 	if (next.size == 0 && !text->is_whole)
 		return IMPORT_MORE;
@@ -567,6 +572,30 @@ refuse_row(const struct import_json *json, const struct import_text *text,
 	return IMPORT_BROKEN;
 }
 
+/* Follows the marks on the first and the last line of an export. */
+static void
+track_export(struct import_json *json, struct slice entry)
+{
+	bool is_whole = text_take_suffix(&entry, IMPORT_JSON_LAST_OF_STORE);
+
+	if (is_whole || text_take_suffix(&entry, IMPORT_JSON_LAST)) {
+		json->has_whole_store |=
+		    is_whole && (json->in_export || !json->has_entries);
+		json->in_export = false;
+	} else if (text_take_suffix(&entry, IMPORT_JSON_FIRST)) {
+		json->has_cut_export |= json->in_export;
+		json->in_export = true;
+	}
+	json->has_entries = true;
+}
+
+static bool
+is_filler(const struct frame_request *item)
+{
+	return item->ttl_ms == IMPORT_JSON_EXPIRED_MS &&
+	    slice_equal(item->key, slice_of_string(IMPORT_JSON_FILLER_KEY));
+}
+
 /* Takes an object, of a map a member, or only the { with which a map begins. */
 static enum import_found
 take_object(struct import_json *json, struct import_text *text,
@@ -581,7 +610,7 @@ take_object(struct import_json *json, struct import_text *text,
 	if (found == IMPORT_MORE && !is_long)
 		return import_cut(text, err);
 	if (found == IMPORT_WRONG || check_values(json, err) != STATUS_OK)
-		return pass_over_line(json, text);
+		return pass_over_line(json, text, err);
 	if (!json->in_map && !is_entry(json)) {
 		found = is_long || json->count == 0
 		    ? IMPORT_NOTHING
@@ -592,6 +621,7 @@ take_object(struct import_json *json, struct import_text *text,
 	}
 	if (is_long)
 		return import_cut(text, err);
+	track_export(json, slice_of(text->rest.data, size));
 	text->rest = text_behind(text->rest, size);
 	json_decref(json->texts);
 	json->texts = NULL;
@@ -652,9 +682,25 @@ import_json_next(struct import_json *json, struct import_text *text,
 		error_set(err, STATUS_INVALID,
 		    "expected a JSON entry, such as "
 		    "{\"key\":\"a\",\"value\":\"1\"}");
-		found = pass_over_line(json, text);
+		found = pass_over_line(json, text, err);
 	}
 	if (found == IMPORT_ITEM)
 		(void)take_between(text);
-	return found;
+	return found == IMPORT_ITEM && is_filler(out) ? IMPORT_NOTHING : found;
+}
+
+enum import_found
+import_json_end(const struct import_json *json, struct error *err)
+{
+	if (json->in_list || json->in_map)
+		error_set(err, STATUS_INVALID,
+		    "the file ends before the closing %c; it is truncated",
+		    json->in_map ? '}' : ']');
+	else if ((json->in_export || json->has_cut_export) && !json->is_partial)
+		error_set(err, STATUS_CONFLICT,
+		    "the export lacks its last line, so it is truncated; "
+		    "--partial imports the lines that it has");
+	else
+		return IMPORT_NOTHING;
+	return IMPORT_BROKEN;
 }

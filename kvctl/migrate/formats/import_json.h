@@ -25,14 +25,26 @@
  * script as its value. Releases before 0.7.0 skip it as an expired key.
  */
 #define IMPORT_JSON_INDEX_PREFIX "kvctl:index:"
-#define IMPORT_JSON_INDEX_DEADLINE_MS 1
+#define IMPORT_JSON_EXPIRED_MS 1
+
+/*
+ * The first and the last line of an export end with these blanks, which every
+ * other reader of JSON ignores. A single line needs no FIRST and no LAST.
+ */
+#define IMPORT_JSON_FIRST " \t}"
+#define IMPORT_JSON_LAST "\t }"
+#define IMPORT_JSON_LAST_OF_STORE "\t\t}" /* the export has all its data */
+
+/* An expired key, which is the last line of an export that has no other. */
+#define IMPORT_JSON_FILLER_KEY "kvctl:export:end"
 
 /* Returns true if the item is such an entry. */
 bool import_json_is_index(const struct frame_request *item);
 
-/* Zeroed but for the time and `whole_bytes_max`: at the beginning. */
+/* Initially zeroed, except for the time, `is_partial` and `whole_bytes_max`. */
 struct import_json {
 	struct import_entry entry;
+	bool is_partial; /* an export may lack its last line */
 	/*
 	 * A collection with more text takes several items, until parts.has_more
 	 * is false. The text must stay in place for them. 0: no limit.
@@ -44,6 +56,10 @@ struct import_json {
 	bool is_library; /* the last item; its key is the name */
 	bool in_list;
 	bool in_map; /* of keys and values */
+	bool has_entries;
+	bool in_export; /* its last line is still to come */
+	bool has_cut_export; /* another one began before that line */
+	bool has_whole_store;
 	/* The current object's names and values, alternating, as raw text. */
 	struct slice tokens[IMPORT_JSON_TOKENS_MAX];
 	unsigned count;
@@ -52,6 +68,17 @@ struct import_json {
 
 enum import_found import_json_next(struct import_json *json,
     struct import_text *text, struct frame_request *out, struct error *err);
+
+/* The text has ended: returns NOTHING, or BROKEN if it is truncated. */
+enum import_found
+import_json_end(const struct import_json *json, struct error *err);
+
+/*
+ * Returns the text that a token stands for; that of null has no data. A string
+ * with escapes is decoded into the array *texts, which is created if need be.
+ */
+enum status import_json_read_text(json_t **texts, struct slice token,
+    struct slice *out, struct error *err) MUST_CHECK;
 
 void import_json_deinit(struct import_json *json);
 

@@ -2,22 +2,22 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <iconv.h>
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/encoding.h"
 #include "kvctl/migrate/formats/import_commands.h"
 #include "kvctl/migrate/formats/import_csv.h"
+#include "kvctl/migrate/formats/import_dump.h"
+#include "kvctl/migrate/formats/import_input.h"
 #include "kvctl/migrate/formats/import_json.h"
 #include "kvctl/migrate/formats/import_rdb.h"
 #include "kvctl/migrate/formats/long_line.h"
+#include "kvctl/migrate/target/key_range.h"
 
 #define READ_BYTES_MIN (1u << 20)
 #define JSON_WHOLE_BYTES_MAX (2u << 20) /* see struct import_json */
@@ -26,7 +26,8 @@
 #define DECODED_BYTES_MIN 64u /* enough for any character */
 
 struct import_reader {
-	int fd;
+	struct import_input *input;
+	struct import_input own_input; /* unless the options have one */
 	uint64_t read_bytes;
 	/* From the options or the byte-order mark. NULL: UTF-8, or bytes. */
 	const char *encoding;
@@ -44,6 +45,7 @@ struct import_reader {
 	uint64_t total_line; /* of a CSV total that no data follows, or 0 */
 	struct import_json json;
 	struct import_csv csv;
+	struct import_dump dump;
 	struct import_commands commands;
 	struct import_rdb *rdb; /* NULL: the file is none */
 	struct import_rdb_options rdb_options;
@@ -81,6 +83,8 @@ static const struct {
     {"tsv", IMPORT_FORM_CSV},
     {"commands", IMPORT_FORM_COMMANDS},
     {"resp", IMPORT_FORM_COMMANDS},
+    {"etcd", IMPORT_FORM_ETCD},
+    {"consul", IMPORT_FORM_CONSUL},
 };
 
 bool
@@ -100,26 +104,19 @@ import_reader_open(const char *path,
     const struct import_reader_options *options, struct import_reader **out,
     struct error *err)
 {
-	int fd = strcmp(path, "-") == 0 ? STDIN_FILENO
-					: open(path, O_RDONLY | O_CLOEXEC);
+	struct import_input input = {0};
 	struct import_reader *reader;
-	struct stat info;
 
 	*out = NULL;
-	if (fd < 0 && errno == ENOENT)
-		return error_set(
-		    err, STATUS_INVALID, "the file %s does not exist", path);
-	if (fd < 0 || fstat(fd, &info) != 0)
-		return error_set_errno(err, errno, "cannot open %s", path);
-	if (S_ISDIR(info.st_mode)) {
-		(void)close(fd);
-		return error_set(err, STATUS_INVALID,
-		    "%s is a directory, not a file; to import a backup, run "
-		    "kvctl db dump %s | kvctl import",
-		    path, path);
-	}
+	if (options->input == NULL &&
+	    import_input_open(&input, path, err) != STATUS_OK)
+		return err->code;
 	reader = mem_new(sizeof(*reader));
-	reader->fd = fd;
+	reader->own_input = input;
+	reader->input =
+	    options->input != NULL ? options->input : &reader->own_input;
+	/* Only a caller that has the input reads a pipe twice. */
+	reader->own_input.is_rewound = true;
 	reader->form = options->form;
 	reader->encoding = options->encoding;
 	reader->next_line = 1;
@@ -129,6 +126,15 @@ import_reader_open(const char *path,
 	    options->rdb.now_ms;
 	if (!options->rdb.is_at_once)
 		reader->json.whole_bytes_max = JSON_WHOLE_BYTES_MAX;
+	reader->json.is_partial = options->is_partial;
+	reader->dump = (struct import_dump){
+	    .skips_leased =
+		command_names_have(options->skipped, slice_of_string("LEASED")),
+	    .skips_flags =
+		command_names_have(options->skipped, slice_of_string("FLAGS")),
+	    .is_partial = options->is_partial,
+	    .has_key = options->rdb.has_key,
+	    .context = options->rdb.context};
 	import_commands_init(&reader->commands, options->rdb.now_ms);
 	*out = reader;
 	return STATUS_OK;
@@ -139,8 +145,9 @@ import_reader_close(struct import_reader *reader)
 {
 	if (reader == NULL)
 		return;
-	if (reader->fd != STDIN_FILENO)
-		(void)close(reader->fd);
+	if (reader->input == &reader->own_input)
+		import_input_close(reader->input);
+	import_dump_deinit(&reader->dump);
 	import_json_deinit(&reader->json);
 	import_csv_deinit(&reader->csv);
 	import_commands_deinit(&reader->commands);
@@ -176,6 +183,18 @@ import_reader_contents(const struct import_reader *reader)
 	return reader->rdb != NULL ? import_rdb_contents(reader->rdb) : NULL;
 }
 
+const struct import_dump *
+import_reader_dump(const struct import_reader *reader)
+{
+	return &reader->dump;
+}
+
+bool
+import_reader_has_whole_store(const struct import_reader *reader)
+{
+	return reader->rdb != NULL || reader->json.has_whole_store;
+}
+
 /* Whether the line begins with the name of a command, and a blank. */
 static bool
 begins_with_command(struct slice line)
@@ -185,17 +204,28 @@ begins_with_command(struct slice line)
 	return text_cut(&line, ' ', &name) && import_command_find(name) >= 0;
 }
 
-/* Guesses the format from text without leading blanks. UNKNOWN may be CSV. */
+/* Returns UNKNOWN if there is only whitespace, or if more text must come. */
 static enum import_form
-guess_form(struct slice text)
+guess_form(struct slice text, bool is_whole)
 {
+	struct slice start = text_skip_whitespace(text);
+	bool may_wait = !is_whole && text.size < READ_BYTES_MIN;
+	enum import_form form;
 	struct slice remark;
 
-	if (text.data[0] == '{' || text.data[0] == '[')
-		return IMPORT_FORM_JSON;
+	if (start.size == 0)
+		return IMPORT_FORM_UNKNOWN;
+	if (start.data[0] == '{' || start.data[0] == '[') {
+		form = import_dump_detect(start);
+		return form != IMPORT_FORM_UNKNOWN || may_wait
+		    ? form
+		    : IMPORT_FORM_JSON;
+	}
 	/* Commands may have remarks above them, and tables a title. */
 	while (text.size > 0 && text.data[0] == '#')
 		(void)text_cut(&text, '\n', &remark);
+	if (may_wait && memchr(text.data, '\n', text.size) == NULL)
+		return IMPORT_FORM_UNKNOWN;
 	if (text.size == 0)
 		return IMPORT_FORM_CSV;
 	if (text.size > 1 && text.data[0] == '*' && isdigit(text.data[1]))
@@ -256,14 +286,9 @@ static enum status
 read_bytes(struct import_reader *reader, uint8_t *bytes, size_t size,
     size_t *got, struct error *err)
 {
-	ssize_t count;
-
-	do
-		count = read(reader->fd, bytes, size);
-	while (count < 0 && errno == EINTR);
-	if (count < 0)
-		return error_set_errno(err, errno, "cannot read");
-	*got = (size_t)count;
+	if (import_input_read(reader->input, bytes, size, got, err) !=
+	    STATUS_OK)
+		return err->code;
 	reader->read_bytes += *got;
 	return STATUS_OK;
 }
@@ -363,10 +388,8 @@ begin(struct import_reader *reader, struct error *err)
 			bytes, slice_of(packed[i].magic, packed[i].size)))
 			return error_set(err, STATUS_INVALID, "the file %s",
 			    packed[i].advice);
-	if (rdb_file_is(bytes) && reader->encoding != NULL)
-		return error_set(err, STATUS_INVALID,
-		    "an RDB file is not text; omit --encoding");
 	if (rdb_file_is(bytes)) {
+		reader->form = IMPORT_FORM_RDB;
 		reader->rdb =
 		    import_rdb_create(read_rdb, reader, &reader->rdb_options);
 		return STATUS_OK;
@@ -465,8 +488,8 @@ map_entry(struct import_reader *reader, struct error *err)
 	if (reader->form != IMPORT_FORM_JSON || reader->decoder != NULL)
 		return error_set(
 		    err, STATUS_UNAVAILABLE, "is a closing quote missing?");
-	if (long_line_map(reader->fd, &reader->text, &reader->mapped, err) !=
-	    STATUS_OK)
+	if (long_line_map(reader->input->fd, &reader->text, &reader->mapped,
+		err) != STATUS_OK)
 		return err->code;
 	reader->is_whole = reader->mapped.is_last;
 	reader->read_bytes +=
@@ -496,21 +519,24 @@ unmap_entry(struct import_reader *reader, struct error *err)
 }
 
 static enum import_found
+check_end(struct import_reader *reader, struct error *err)
+{
+	/* The last line has been counted, and so has the end that it got. */
+	reader->line -= reader->line > 1;
+	if (reader->form == IMPORT_FORM_JSON)
+		return import_json_end(&reader->json, err);
+	return reader->form == IMPORT_FORM_CSV
+	    ? import_csv_end(&reader->csv, err)
+	    : import_dump_end(&reader->dump, err);
+}
+
+static enum import_found
 read_more(struct import_reader *reader, struct error *err)
 {
 	if (reader->mapped.mapping != NULL)
 		return unmap_entry(reader, err);
-	if (reader->is_whole && (reader->json.in_list || reader->json.in_map)) {
-		error_set(err, STATUS_INVALID,
-		    "the file ends before the closing %c; it is truncated",
-		    reader->json.in_map ? '}' : ']');
-		return IMPORT_BROKEN;
-	}
-	if (reader->is_whole) {
-		/* Report anything missing at the first line. */
-		reader->line = 1;
-		return import_csv_end(&reader->csv, err);
-	}
+	if (reader->is_whole)
+		return check_end(reader, err);
 	if (buffer_size(&reader->text) > JSON_BUFFERED_BYTES_MAX) {
 		if (map_entry(reader, err) == STATUS_OK)
 			return IMPORT_MORE;
@@ -573,6 +599,10 @@ read_next(struct import_reader *reader, struct import_text *text,
 	switch (reader->form) {
 	case IMPORT_FORM_JSON:
 		return import_json_next(&reader->json, text, out, err);
+	case IMPORT_FORM_ETCD:
+	case IMPORT_FORM_CONSUL:
+		reader->dump.is_consul = reader->form == IMPORT_FORM_CONSUL;
+		return import_dump_next(&reader->dump, text, out, err);
 	case IMPORT_FORM_COMMANDS:
 		return read_command(reader, text, out, err);
 	default:
@@ -580,10 +610,43 @@ read_next(struct import_reader *reader, struct import_text *text,
 	}
 }
 
+enum status
+import_reader_detect(
+    struct import_reader *reader, enum import_form *out, struct error *err)
+{
+	struct slice text = SLICE_EMPTY;
+
+	while (!reader->is_whole && reader->rdb == NULL &&
+	    (reader->form == IMPORT_FORM_UNKNOWN ||
+		text_skip_whitespace(text).size == 0)) {
+		if (read_text(reader, err) != STATUS_OK)
+			return err->code;
+		if (reader->rdb != NULL)
+			break;
+		drop_empty_lines(reader);
+		text = current_text(reader);
+		if (reader->form == IMPORT_FORM_UNKNOWN)
+			reader->form = guess_form(text, reader->is_whole);
+	}
+	*out = reader->rdb != NULL || text_skip_whitespace(text).size > 0
+	    ? reader->form
+	    : IMPORT_FORM_UNKNOWN;
+	return STATUS_OK;
+}
+
 enum import_found
 import_reader_next(
     struct import_reader *reader, struct frame_request *out, struct error *err)
 {
+	enum import_form form = reader->form;
+
+	if (!reader->is_begun) {
+		reader->line = 1;
+		if (import_reader_detect(reader, &form, err) != STATUS_OK)
+			return IMPORT_BROKEN;
+	}
+	if (form == IMPORT_FORM_UNKNOWN)
+		return IMPORT_NOTHING;
 	for (;;) {
 		struct import_text text = {.is_whole = reader->is_whole};
 		enum import_found found = IMPORT_MORE;
@@ -596,8 +659,6 @@ import_reader_next(
 			drop_empty_lines(reader);
 		reader->line = reader->next_line;
 		text.rest = current_text(reader);
-		if (reader->form == IMPORT_FORM_UNKNOWN && text.rest.size > 0)
-			reader->form = guess_form(text.rest);
 		if (text.rest.size > 0) {
 			found = read_next(reader, &text, out, err);
 			drop(reader, text.rest);

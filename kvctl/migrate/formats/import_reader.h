@@ -14,17 +14,11 @@
 #include "kvctl/migrate/formats/import_rdb.h"
 
 struct import_contents;
-
+struct import_dump;
+struct import_input;
 struct import_reader;
 
-enum import_form {
-	IMPORT_FORM_UNKNOWN, /* detect from the start of the file */
-	IMPORT_FORM_JSON,
-	IMPORT_FORM_CSV,
-	IMPORT_FORM_COMMANDS,
-};
-
-#define IMPORT_FORM_WORDS "json, csv, commands or aof"
+#define IMPORT_FORM_WORDS "json, csv, commands, aof, etcd or consul"
 
 /* Takes one of IMPORT_FORM_WORDS; false for any other. */
 bool import_form_parse(const char *word, enum import_form *out);
@@ -34,6 +28,9 @@ struct import_reader_options {
 	struct import_csv_options csv;
 	struct import_rdb_options rdb; /* its time is that of every form */
 	const char *encoding; /* a name for iconv, borrowed; may be NULL */
+	const char *skipped; /* the value of --skip; may be NULL */
+	bool is_partial; /* an export or a dump may lack keys */
+	struct import_input *input; /* borrowed; NULL: the path is opened */
 };
 
 /* "-" is standard input. */
@@ -43,6 +40,10 @@ enum status import_reader_open(const char *path,
 
 /* NULL is allowed. */
 void import_reader_close(struct import_reader *reader);
+
+/* Reads just enough to know the format. An empty file has none: UNKNOWN. */
+enum status import_reader_detect(struct import_reader *reader,
+    enum import_form *out, struct error *err) MUST_CHECK;
 
 /*
  * The next write: ITEM, WRONG or BROKEN, each of which can have been the last;
@@ -54,6 +55,13 @@ enum import_found import_reader_next(
 /* Returns the summary of an RDB file so far; NULL for other formats. */
 const struct import_contents *
 import_reader_contents(const struct import_reader *reader);
+
+/* Returns the state of a dump of etcd or Consul; zeroed for other formats. */
+const struct import_dump *
+import_reader_dump(const struct import_reader *reader);
+
+/* Returns true if the file, once read, has proved to hold a whole store. */
+bool import_reader_has_whole_store(const struct import_reader *reader);
 
 /* Returns the line of a CSV table's closing total, or 0. */
 uint64_t import_reader_total_line(const struct import_reader *reader);

@@ -270,6 +270,7 @@ do_files(struct aof_import *import, struct error *err)
 	    .targets = &import->targets,
 	    .edited = import->edited,
 	    .is_aof = true,
+	    .skips_indexes = !import_takes_indexes(import->kvctl),
 	    .skipped = import->kvctl->arguments->options[OPTION_SKIP],
 	    .losses_left = &import->losses_left};
 	const struct aof_reader reader = {&import->bytes, on_bytes, import};
@@ -375,6 +376,9 @@ verify(struct aof_import *import)
 		    " keys cannot be imported, more than --max-errors allows",
 		    import->wrong);
 	import_contents_print_losses(&import->base, stderr);
+	import->doubtful.is_of_redis_8 =
+	    slice_starts_with(slice_of_string(import->base.writer),
+		slice_of_string("redis-ver 8."));
 	return EXIT_DONE;
 }
 
@@ -443,17 +447,10 @@ import_aof(const struct kvctl *kvctl, const char *path)
 			    .is_patient = true},
 		.scope.database = -1},
 	    .progress.started_ms = moment_ms()};
-	/* Options that select entries do not apply to commands. */
-	static const enum option others[] = {OPTION_PREFIX, OPTION_START,
-	    OPTION_END, OPTION_CONTINUE, OPTION_IF_ABSENT, OPTION_DB,
-	    OPTION_SHARD, OPTION_COUNT};
-	enum exit_code code = kvctl_exclude(kvctl, others,
-	    "cannot be used with an AOF, whose commands are all applied in "
-	    "order");
+	enum exit_code code = EXIT_DONE;
 	struct error err;
 
-	if (code == EXIT_DONE &&
-	    arguments_number(kvctl->arguments, OPTION_MAX_ERRORS,
+	if (arguments_number(kvctl->arguments, OPTION_MAX_ERRORS,
 		&import.errors_max, &err) != STATUS_OK)
 		code = kvctl_say(EXIT_MISUSED, "%s", err.text);
 	if (code == EXIT_DONE &&

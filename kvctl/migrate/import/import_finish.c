@@ -6,7 +6,6 @@
 #include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/os/sleep.h"
-#include "kvctl/cli/arguments.h"
 #include "kvctl/migrate/loader/import_documents.h"
 #include "kvctl/migrate/loader/import_run.h"
 #include "kvctl/migrate/target/deadline_pass.h"
@@ -241,20 +240,11 @@ finish_imports(
 enum exit_code
 import_finish_run(const struct kvctl *kvctl)
 {
-	static const enum option others[] = {OPTION_DB, OPTION_PREFIX,
-	    OPTION_START, OPTION_END, OPTION_SHARD, OPTION_CHECK,
-	    OPTION_DRY_RUN, OPTION_SWITCH, OPTION_COMPARE, OPTION_EXEC,
-	    OPTION_RATE, OPTION_REPLACE, OPTION_SCAN, OPTION_SPOOL,
-	    OPTION_COUNT};
 	struct target_set set = {
 	    .pattern.consistency = CONSISTENCY_QUORUM, .scope.database = -1};
 	struct marks marks = {0};
-	enum exit_code code = kvctl_exclude(kvctl, others,
-	    "cannot be used with --finish without a source, which ends all "
-	    "imports of the store");
+	enum exit_code code = import_open_targets(kvctl, &set);
 
-	if (code == EXIT_DONE)
-		code = import_open_targets(kvctl, &set);
 	if (code == EXIT_DONE)
 		code = finish_imports(kvctl, &set, &marks);
 	marks_deinit(&marks);

@@ -368,19 +368,8 @@ kvctl_import_redis(const struct kvctl *kvctl, const char *url)
 	struct live_import pattern = {.kvctl = kvctl};
 	struct live_group group = {0};
 	struct error err;
-	/* Options that select entries do not apply to a stream. */
-	static const enum option others[] = {OPTION_CONTINUE, OPTION_IF_ABSENT,
-	    OPTION_FORMAT, OPTION_PARTIAL, OPTION_SHARD, OPTION_COUNT};
-	static const enum option with_source[] = {
-	    OPTION_COMPARE, OPTION_EXEC, OPTION_COUNT};
-	enum exit_code code = kvctl_exclude(
-	    kvctl, others, "is for files, not for a running Redis");
+	enum exit_code code = take_options(&pattern, url, &group.address);
 
-	if (code == EXIT_DONE && arguments_has(kvctl->arguments, OPTION_FINISH))
-		code = kvctl_exclude(
-		    kvctl, with_source, "cannot be used with --finish");
-	if (code == EXIT_DONE)
-		code = take_options(&pattern, url, &group.address);
 	if (code == EXIT_DONE)
 		code = live_group_discover(&group, &pattern, &err) == STATUS_OK
 		    ? run(&group)

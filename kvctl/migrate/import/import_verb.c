@@ -12,11 +12,14 @@
 #include "kvctl/migrate/import/import_aof.h"
 #include "kvctl/migrate/import/import_finish.h"
 #include "kvctl/migrate/formats/import_contents.h"
+#include "kvctl/migrate/formats/import_input.h"
 #include "kvctl/migrate/formats/import_rdb.h"
 #include "kvctl/migrate/import/import_redis.h"
 #include "kvctl/migrate/loader/import_indexes.h"
+#include "kvctl/migrate/loader/import_replace.h"
 #include "kvctl/migrate/loader/import_run.h"
 #include "kvctl/migrate/import/import_scan.h"
+#include "kvctl/migrate/import/import_sources.h"
 #include "kvctl/cli/output.h"
 #include "kvctl/shard/shard_selection.h"
 #include "kvctl/migrate/target/target_set.h"
@@ -24,17 +27,15 @@
 
 #define ERRORS_MAX_DEFAULT 10
 
-static const enum option csv_options[] = {OPTION_COLUMNS, OPTION_KEY_COLUMN,
-    OPTION_VALUE_COLUMN, OPTION_AS_HASH, OPTION_COUNT};
-static const enum option text_options[] = {OPTION_ENCODING, OPTION_COUNT};
-
 static enum exit_code
 take_options(const struct arguments *arguments, struct import_options *import)
 {
 	const char *const *options = arguments->options;
 	struct error err;
 
-	import->errors_max = ERRORS_MAX_DEFAULT;
+	/* A key that --replace deletes must come back. */
+	import->errors_max =
+	    arguments_has(arguments, OPTION_REPLACE) ? 0 : ERRORS_MAX_DEFAULT;
 	if (arguments_number(arguments, OPTION_MAX_ERRORS, &import->errors_max,
 		&err) != STATUS_OK)
 		return kvctl_say(EXIT_MISUSED, "%s", err.text);
@@ -49,24 +50,17 @@ take_options(const struct arguments *arguments, struct import_options *import)
 	import->csv = (struct import_csv_options){options[OPTION_COLUMNS],
 	    options[OPTION_KEY_COLUMN], options[OPTION_VALUE_COLUMN],
 	    arguments_has(arguments, OPTION_AS_HASH)};
-	if (import->csv.is_hash && import->csv.value_column != NULL)
-		return kvctl_say(EXIT_MISUSED,
-		    "--as-hash stores all columns; omit --value-column");
-	if (import->form != IMPORT_FORM_UNKNOWN &&
-	    import->form != IMPORT_FORM_CSV &&
-	    kvctl_exclude(import->kvctl, csv_options, "is for a CSV file") !=
-		EXIT_DONE)
-		return EXIT_MISUSED;
-	for (size_t i = 0; csv_options[i] != OPTION_COUNT; i++)
-		if (arguments_has(arguments, csv_options[i]))
-			import->form = IMPORT_FORM_CSV;
+	if (import->form == IMPORT_FORM_UNKNOWN &&
+	    (import->csv.columns != NULL || import->csv.key_column != NULL ||
+		import->csv.value_column != NULL || import->csv.is_hash))
+		import->form = IMPORT_FORM_CSV;
 	import->is_dry_run = import_is_check(import->kvctl);
 	import->only_absent = arguments_has(arguments, OPTION_IF_ABSENT);
 	import->goes_on = arguments_has(arguments, OPTION_CONTINUE);
 	if (import->goes_on && strcmp(import->path, "-") == 0)
 		return kvctl_say(EXIT_MISUSED,
 		    "--continue needs a file; import standard input again from "
-		    "its start, which gives the same result");
+		    "its start");
 	return EXIT_DONE;
 }
 
@@ -122,114 +116,171 @@ print_summary(
 	printf(" (%.1f s)\n", counts->seconds);
 }
 
-/*
- * Reads a whole RDB file before writing anything, so that corruption, or data
- * that cannot be imported, is not discovered halfway through.
- */
-static enum exit_code
-read_first(struct import_options *options, bool *is_aof)
+static bool
+has_option(const struct import_options *options, enum option option)
 {
-	struct import_contents contents = {0};
-	struct import_options dry_run = *options;
-	struct import_counts counts;
-	enum exit_code code;
+	return arguments_has(options->kvctl->arguments, option);
+}
 
-	dry_run.is_dry_run = true;
-	dry_run.contents = &contents;
-	code = import_run(&dry_run, &counts);
-	if (!counts.is_read)
-		return code;
-	if (!counts.is_whole)
-		return kvctl_say(code,
-		    "nothing was written; --partial imports the keys before "
-		    "the error");
-	if (counts.wrong > options->errors_max)
-		return kvctl_say(code,
+/* Decides from a first pass over the file whether anything may be written. */
+static enum exit_code
+judge_first_pass(
+    const struct import_options *options, const struct import_counts *counts)
+{
+	uint64_t wrong = counts->wrong - !counts->is_whole;
+	bool has_part =
+	    !counts->is_refused && counts->written + counts->skipped > 0;
+	struct error err;
+
+	if (!counts->is_whole &&
+	    (!has_part || !has_option(options, OPTION_PARTIAL)))
+		return kvctl_say(EXIT_REFUSED, "nothing was written%s",
+		    has_part ? "; --partial imports the keys before the error"
+			     : "");
+	if (wrong > options->errors_max)
+		return kvctl_say(EXIT_REFUSED,
 		    "nothing was written: %" PRIu64
 		    " keys cannot be imported, more than --max-errors allows",
-		    counts.wrong);
-	*is_aof = contents.has_commands;
-	if (!*is_aof)
-		import_contents_print_losses(&contents, stderr);
-	options->is_known = true;
+		    wrong);
+	if (has_option(options, OPTION_REPLACE) &&
+	    import_contents_check_losses(options->contents,
+		options->kvctl->arguments->options[OPTION_SKIP],
+		&err) != STATUS_OK)
+		return kvctl_say(
+		    EXIT_REFUSED, "nothing was written: %s", err.text);
 	return EXIT_DONE;
 }
 
-/* Writes what the file has, which may be an AOF, too, and says that. */
+/*
+ * Reads the whole file before anything is written, so that damage, or data that
+ * cannot be imported, is not discovered halfway through.
+ */
 static enum exit_code
-write_file(struct import_options *options, struct import_counts *counts)
+read_first(struct import_options *options, struct import_counts *out)
 {
-	const struct kvctl *kvctl = options->kvctl;
-	enum exit_code code = EXIT_DONE;
-	bool is_aof = false;
+	struct import_options first = *options;
+	enum exit_code code;
+
+	first.is_dry_run = first.is_first_pass = true;
+	code = import_run(&first, out);
+	if (!out->is_read)
+		return code;
+	/* An AOF is checked, and reported, once more. */
+	if (options->contents->has_commands)
+		return EXIT_DONE;
+	import_contents_print_losses(options->contents, stderr);
+	options->is_known = true;
+	if (options->input != NULL)
+		import_input_rewind(options->input);
+	return judge_first_pass(options, out);
+}
+
+/* Sets what --replace deletes, after a pass over the file. */
+static enum exit_code
+plan_replacement(const struct import_options *options,
+    const struct import_counts *counts, struct import_replacement *replacement)
+{
 	struct error err;
 
-	if (!options->is_dry_run && !options->goes_on &&
-	    !arguments_has(kvctl->arguments, OPTION_PARTIAL) &&
-	    import_rdb_detect(options->path))
-		code = read_first(options, &is_aof);
+	if (!has_option(options, OPTION_REPLACE))
+		return EXIT_DONE;
+	if (has_option(options, OPTION_DB))
+		replacement->database = options->kvctl->database;
+	replacement->last_database = counts->last_database;
+	replacement->is_whole_store = counts->has_whole_store;
+	return import_replace_check(options->kvctl, replacement, &err) ==
+		STATUS_OK
+	    ? EXIT_DONE
+	    : kvctl_refuse(&err);
+}
+
+/* The file has begun like an RDB file, but commands follow. */
+static enum exit_code
+take_as_aof(const struct import_options *options)
+{
+	enum exit_code code = import_sources_check(options->kvctl, FROM_AOF);
+	char base[PATH_BYTES_MAX];
+	struct error err;
+
 	if (code != EXIT_DONE)
 		return code;
-	if (is_aof)
-		return import_aof(kvctl, options->path);
-	if (arguments_has(kvctl->arguments, OPTION_REPLACE))
-		import_print(
-		    "note: --replace applies only to an AOF and to a live "
-		    "import; the node's other keys stay");
-	code = import_run(options, counts);
-	if (!options->is_dry_run && !options->is_known)
-		import_contents_print_losses(options->contents, stderr);
+	if (!import_rdb_detect(options->path))
+		return kvctl_say(EXIT_REFUSED,
+		    "the input is an AOF; import the file by its name");
+	if (!options->is_dry_run)
+		return import_aof(options->kvctl, options->path);
+	return import_aof_base(options->kvctl, options->path, base, &err) ==
+		STATUS_OK
+	    ? EXIT_DONE
+	    : kvctl_refuse(&err);
+}
+
+/*
+ * Writes the entries of the file, and reports the result. `database` is the
+ * only one that the file can have, or -1.
+ */
+static enum exit_code
+write_file(
+    struct import_options options, int database, struct import_counts *counts)
+{
+	struct import_replacement replacement = {.database = database};
+	const struct kvctl *kvctl = options.kvctl;
+	enum exit_code code = EXIT_DONE;
+	struct error err;
+
+	if (!options.is_dry_run &&
+	    (options.input == NULL || options.input->is_file)) {
+		struct import_counts first;
+
+		code = read_first(&options, &first);
+		if (code == EXIT_DONE && options.contents->has_commands)
+			return take_as_aof(&options);
+		if (code == EXIT_DONE)
+			code = plan_replacement(&options, &first, &replacement);
+		if (code != EXIT_DONE)
+			return code;
+		if (has_option(&options, OPTION_REPLACE))
+			options.replacement = &replacement;
+	}
+	code = import_run(&options, counts);
+	if (!options.is_dry_run && !options.is_known)
+		import_contents_print_losses(options.contents, stderr);
 	if (counts->is_read)
-		print_summary(options, counts);
+		print_summary(&options, counts);
+	if (code == EXIT_DONE && options.is_dry_run)
+		code = options.contents->has_commands && options.input != NULL
+		    ? take_as_aof(&options)
+		    : plan_replacement(&options, counts, &replacement);
 	if (counts->is_whole &&
-	    import_report_losses(kvctl, options->contents) != EXIT_DONE)
+	    import_report_losses(kvctl, options.contents) != EXIT_DONE)
 		return EXIT_REFUSED;
 	return import_indexes_check(counts, &err) == STATUS_OK
 	    ? code
 	    : kvctl_refuse(&err);
 }
 
-/* Finds a shard that is down before the whole source is read. */
 static enum exit_code
-check_scan_target(const struct import_options *options)
-{
-	const struct kvctl *kvctl = options->kvctl;
-	struct error ignored;
-
-	if (arguments_has(kvctl->arguments, OPTION_SHARD))
-		return kvctl_misuse(kvctl, "--shard is for files");
-	return node_client_probe(kvctl, &ignored) == STATUS_OK
-	    ? import_open_targets(kvctl, options->targets)
-	    : EXIT_DONE;
-}
-
-static enum exit_code
-import_by_scan(struct import_options *options)
+write_scan(struct import_options *options, const struct import_scan *scan)
 {
 	struct import_counts counts = {0};
-	struct import_scan scan = {0};
-	enum exit_code code = check_scan_target(options);
+	enum exit_code code;
 
-	if (code == EXIT_DONE)
-		code = import_scan_copy(
-		    options->kvctl, options->path, options->targets, &scan);
-	if (code != EXIT_DONE) {
-		import_scan_deinit(&scan);
-		return code;
-	}
-	options->path = scan.path;
-	options->goes_on = scan.was_there;
-	code = write_file(options, &counts);
+	if (scan->is_part && has_option(options, OPTION_REPLACE))
+		return kvctl_say(EXIT_REFUSED,
+		    "--replace would also delete the keys of the Redis "
+		    "Cluster's other masters; empty the node first instead");
+	options->path = scan->path;
+	options->goes_on = scan->was_there;
+	code = write_file(*options, scan->address.database, &counts);
 	if (code == EXIT_DONE && !options->is_dry_run)
-		import_scan_copy_setup(options->kvctl, &scan, options->targets);
-	import_scan_deinit(&scan);
+		import_scan_copy_setup(options->kvctl, scan, options->targets);
 	if (counts.can_resume)
 		import_print(
 		    "the import is not complete; run it again to resume");
 	else if (counts.is_read || options->is_dry_run)
-		import_scan_end(&scan);
-	if (code == EXIT_DONE && scan.is_part && !options->is_dry_run &&
-	    !arguments_has(options->kvctl->arguments, OPTION_PARTIAL))
+		import_scan_end(scan);
+	if (code == EXIT_DONE && scan->is_part && !options->is_dry_run &&
+	    !has_option(options, OPTION_PARTIAL))
 		return kvctl_say(EXIT_REFUSED,
 		    "the import is incomplete: it has copied only one master "
 		    "of a Redis Cluster. Import each master with --scan "
@@ -238,37 +289,45 @@ import_by_scan(struct import_options *options)
 }
 
 static enum exit_code
-read_file(struct import_options *options)
+import_by_scan(struct import_options *options)
 {
-	const char *shard = options->kvctl->arguments->options[OPTION_SHARD];
-	const char *encoding = options->encoding;
-	struct import_counts counts = {0};
-	enum exit_code code;
+	const struct kvctl *kvctl = options->kvctl;
+	struct import_scan scan = {0};
+	enum exit_code code = EXIT_DONE;
+	struct error ignored;
 
-	if (strcmp(options->path, "-") == 0 && isatty(STDIN_FILENO))
-		import_print("type entries, such as SET a 1, then Ctrl-D (or "
-			     "give a file: kvctl import FILE)");
-	code = write_file(options, &counts);
-	if (counts.can_resume)
-		import_print("the import is not complete; kvctl import %s "
-			     "--continue%s%s%s%s resumes it",
-		    options->path, shard != NULL ? " --shard " : "",
-		    shard != NULL ? shard : "",
-		    encoding != NULL ? " --encoding " : "",
-		    encoding != NULL ? encoding : "");
+	/* Finds a shard that is down before the whole source is read. */
+	if (node_client_probe(kvctl, &ignored) == STATUS_OK)
+		code = import_open_targets(kvctl, options->targets);
+	if (code == EXIT_DONE)
+		code = import_scan_copy(
+		    kvctl, options->path, options->targets, &scan);
+	if (code == EXIT_DONE)
+		code = write_scan(options, &scan);
+	import_scan_deinit(&scan);
 	return code;
 }
 
 static enum exit_code
-import_file(struct import_options *options)
+read_file(struct import_options *options)
+{
+	struct import_counts counts = {0};
+	enum exit_code code = write_file(*options, -1, &counts);
+
+	if (counts.can_resume)
+		import_print("the import is not complete; the same command "
+			     "with --continue resumes it");
+	return code;
+}
+
+static enum exit_code
+read_for_shard(struct import_options *options)
 {
 	struct import_options of_shard = *options;
 	struct shard_selection shards;
-	enum exit_code code;
+	enum exit_code code =
+	    shard_selection_open(options->kvctl, true, &shards);
 
-	if (!arguments_has(options->kvctl->arguments, OPTION_SHARD))
-		return read_file(options);
-	code = shard_selection_open(options->kvctl, true, &shards);
 	if (code == EXIT_DONE) {
 		of_shard.kvctl = &shards.shards[0].kvctl;
 		of_shard.shard = &shards.shards[0];
@@ -278,61 +337,142 @@ import_file(struct import_options *options)
 	return code;
 }
 
+static enum status
+detect_form(const struct import_options *options, enum import_form *out,
+    struct error *err)
+{
+	const struct import_reader_options reading = import_reading(options);
+	struct import_reader *reader;
+	enum status status =
+	    import_reader_open(options->path, &reading, &reader, err);
+
+	if (status == STATUS_OK)
+		status = import_reader_detect(reader, out, err);
+	import_reader_close(reader);
+	import_input_rewind(options->input);
+	return status;
+}
+
+/* Checks the options against the input's format, and prepares a first pass. */
+static enum exit_code
+examine_input(struct import_options *options)
+{
+	static const enum import_source sources[] = {
+	    [IMPORT_FORM_UNKNOWN] = FROM_FILE,
+	    [IMPORT_FORM_JSON] = FROM_JSON,
+	    [IMPORT_FORM_CSV] = FROM_CSV,
+	    [IMPORT_FORM_COMMANDS] = FROM_COMMANDS,
+	    [IMPORT_FORM_ETCD] = FROM_ETCD,
+	    [IMPORT_FORM_CONSUL] = FROM_CONSUL,
+	    [IMPORT_FORM_RDB] = FROM_RDB,
+	};
+	const char *path = import_shown_path(options);
+	enum import_form form = IMPORT_FORM_UNKNOWN;
+	struct error err;
+
+	if (detect_form(options, &form, &err) != STATUS_OK)
+		return kvctl_say(EXIT_REFUSED, "%s: %s", path, err.text);
+	if (form == IMPORT_FORM_UNKNOWN && !has_option(options, OPTION_PARTIAL))
+		return kvctl_say(EXIT_REFUSED,
+		    "%s is empty, as after a failed export; if nothing is "
+		    "missing, --partial accepts it",
+		    path);
+	if (import_sources_check(options->kvctl, sources[form]) != EXIT_DONE)
+		return EXIT_MISUSED;
+	options->form = form;
+	/* A dump shows only at its end whether it has all keys and values. */
+	if (!options->input->is_file && !options->is_dry_run &&
+	    (form == IMPORT_FORM_ETCD || form == IMPORT_FORM_CONSUL ||
+		has_option(options, OPTION_REPLACE)) &&
+	    import_input_save(options->input, &err) != STATUS_OK)
+		return kvctl_refuse(&err);
+	return EXIT_DONE;
+}
+
+static enum exit_code
+import_file(struct import_options options)
+{
+	struct import_input input;
+	enum exit_code code;
+	struct error err;
+
+	if (import_input_open(&input, options.path, &err) != STATUS_OK)
+		return kvctl_refuse(&err);
+	if (isatty(input.fd))
+		import_print("type entries, such as SET a 1, then Ctrl-D (or "
+			     "give a file: kvctl import FILE)");
+	options.input = &input;
+	code = examine_input(&options);
+	if (code == EXIT_DONE && options.goes_on && !input.is_file)
+		code = kvctl_misuse(
+		    options.kvctl, "--continue needs a file, not a pipe");
+	if (code == EXIT_DONE)
+		code = has_option(&options, OPTION_SHARD)
+		    ? read_for_shard(&options)
+		    : read_file(&options);
+	import_input_close(&input);
+	return code;
+}
+
+static enum exit_code
+check_aof(struct import_options options)
+{
+	enum exit_code code =
+	    import_open_targets(options.kvctl, options.targets);
+	char base[PATH_BYTES_MAX];
+	struct error err;
+
+	if (code != EXIT_DONE)
+		return code;
+	if (target_set_declare(options.targets, &err) != STATUS_OK ||
+	    import_aof_base(options.kvctl, options.path, base, &err) !=
+		STATUS_OK)
+		return kvctl_refuse(&err);
+	options.path = base;
+	return read_file(&options);
+}
+
+static enum import_source
+find_source(const struct kvctl *kvctl, const char *path)
+{
+	bool finishes = arguments_has(kvctl->arguments, OPTION_FINISH);
+
+	if (finishes && kvctl->word_count == 0)
+		return FROM_NOTHING;
+	if (!redis_address_is_url(path))
+		return import_aof_is(kvctl, path) ? FROM_AOF : FROM_FILE;
+	if (arguments_has(kvctl->arguments, OPTION_SCAN))
+		return FROM_SCAN;
+	return finishes ? FROM_LOST : FROM_LIVE;
+}
+
 enum exit_code
 kvctl_import(const struct kvctl *kvctl)
 {
-	/* A file has no clients, and does not change. */
-	static const enum option live[] = {OPTION_SWITCH, OPTION_COMPARE,
-	    OPTION_EXEC, OPTION_RATE, OPTION_FINISH, OPTION_COUNT};
 	struct import_contents contents = {0};
 	struct target_set targets = {.scope.database = -1};
 	struct import_options options = {.kvctl = kvctl,
-	    .path = "-",
+	    .path = kvctl->word_count > 0 ? kvctl->words[0] : "-",
 	    .targets = &targets,
 	    .contents = &contents};
-	char base[PATH_BYTES_MAX];
-	struct error err;
-	enum exit_code code;
-	bool is_url;
+	enum import_source source = find_source(kvctl, options.path);
+	enum exit_code code = import_sources_check(kvctl, source);
 
-	if (kvctl->word_count > 0)
-		options.path = kvctl->words[0];
-	else if (arguments_has(kvctl->arguments, OPTION_FINISH))
+	if (code != EXIT_DONE)
+		return code;
+	if (source == FROM_NOTHING)
 		return import_finish_run(kvctl);
 	/* A stream's consumer groups are converted as a whole. */
 	temporary_files_enable_spill();
-	is_url = redis_address_is_url(options.path);
-	if ((is_url || import_aof_is(kvctl, options.path) ||
-		import_rdb_detect(options.path)) &&
-	    (kvctl_exclude(kvctl, csv_options, "is for a CSV file") !=
-		    EXIT_DONE ||
-		kvctl_exclude(kvctl, text_options, "is for a text file") !=
-		    EXIT_DONE))
-		return EXIT_MISUSED;
-	if (is_url && !arguments_has(kvctl->arguments, OPTION_SCAN))
+	if (source == FROM_LIVE || source == FROM_LOST)
 		return kvctl_import_redis(kvctl, options.path);
-	code = kvctl_exclude(kvctl, live,
-	    "is for a live import from a running Redis: redis://HOST");
-	if (code != EXIT_DONE)
-		return code;
-	if (!is_url && import_aof_is(kvctl, options.path)) {
-		if (!import_is_check(kvctl))
-			return import_aof(kvctl, options.path);
-		code = arguments_has(kvctl->arguments, OPTION_SHARD)
-		    ? kvctl_misuse(kvctl, "--shard cannot be used with an AOF")
-		    : import_open_targets(kvctl, &targets);
-		if (code == EXIT_DONE &&
-		    (target_set_declare(&targets, &err) != STATUS_OK ||
-			import_aof_base(kvctl, options.path, base, &err) !=
-			    STATUS_OK))
-			code = kvctl_refuse(&err);
-		options.path = base;
-	}
+	if (source == FROM_AOF && !import_is_check(kvctl))
+		return import_aof(kvctl, options.path);
+	code = take_options(kvctl->arguments, &options);
 	if (code == EXIT_DONE)
-		code = take_options(kvctl->arguments, &options);
-	if (code == EXIT_DONE)
-		code =
-		    is_url ? import_by_scan(&options) : import_file(&options);
+		code = source == FROM_SCAN ? import_by_scan(&options)
+		    : source == FROM_AOF   ? check_aof(options)
+					   : import_file(options);
 	target_set_deinit(&targets);
 	return code;
 }

@@ -8,6 +8,9 @@
 #include "kvctl/cli/progress.h"
 #include "kvctl/migrate/stream/edited_documents.h"
 
+#define AMBIGUOUS \
+	"the ambiguous edits of %" PRIu64 " keys were applied as Redis 8 does"
+
 static void
 name_document(
     void *context, unsigned database, struct slice key, enum edit_state state)
@@ -48,13 +51,16 @@ enum exit_code
 import_documents_report(
     const struct kvctl *kvctl, const struct doubtful_documents *sum)
 {
-	if (sum->count > sum->incomplete)
-		(void)kvctl_say(EXIT_DONE,
-		    "warning: the ambiguous edits of %" PRIu64
-		    " keys were applied as Redis 8 does. If the source was "
-		    "Redis Stack or Valkey, check those keys, or import an RDB "
-		    "file",
-		    sum->count - sum->incomplete);
+	uint64_t ambiguous = sum->count - sum->incomplete;
+
+	if (ambiguous > 0 &&
+	    (sum->is_of_redis_8 || import_documents_are_accepted(kvctl)))
+		kvctl_note(AMBIGUOUS, ambiguous);
+	else if (ambiguous > 0)
+		kvctl_shortfall(AMBIGUOUS
+		    ". If the source was Redis Stack or Valkey, check those "
+		    "keys, or import an RDB file; --skip JSON accepts them",
+		    ambiguous);
 	if (sum->incomplete == 0)
 		return EXIT_DONE;
 	return kvctl_say(

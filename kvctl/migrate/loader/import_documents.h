@@ -15,6 +15,7 @@ struct edited_documents;
 struct doubtful_documents {
 	uint64_t count;
 	uint64_t incomplete; /* of those: an edit is missing */
+	bool is_of_redis_8; /* so an ambiguous edit has the right result */
 };
 
 /* Prints a line for each such document, and adds them to *sum. */
@@ -24,7 +25,10 @@ enum status import_documents_name(struct edited_documents *edited,
 /* Returns true if --skip JSON accepts such documents. */
 bool import_documents_are_accepted(const struct kvctl *kvctl);
 
-/* Prints the sums. Returns REFUSED for missing edits that are not accepted. */
+/*
+ * Prints the sums. Unless they are accepted, missing edits return REFUSED, and
+ * ambiguous ones are a shortfall.
+ */
 enum exit_code import_documents_report(
     const struct kvctl *kvctl, const struct doubtful_documents *sum);
 

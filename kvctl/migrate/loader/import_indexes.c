@@ -1,5 +1,7 @@
 #include "kvctl/migrate/loader/import_indexes.h"
 
+#include <stdio.h>
+
 #include "common/base/text.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/migrate/indexes/index_copy.h"
@@ -46,29 +48,34 @@ find_link(const struct index_import *import, uint8_t database)
 		    ->writer.link;
 }
 
-/*
- * A node that cannot have indexes may still take all keys of an export. But the
- * loss of a module's data or commands always needs --skip.
- */
+/* --if-absent asks to keep an index that has another definition. */
 static enum status
 report_failure(const struct index_import *import,
     const struct listed_index *index, const struct error *err)
 {
 	const struct import_options *options = import->options;
-	bool fails = err->code == STATUS_CONFLICT
-	    ? !options->only_absent
-	    : err->code == STATUS_CORRUPT || index->is_module_data;
+	char text[2 * ERROR_TEXT_BYTES_MAX];
 
 	if (failover_is_passing(err->code))
 		return err->code;
 	/* The run that writes will report it. */
 	if (options->is_dry_run && !import_is_check(options->kvctl))
 		return STATUS_OK;
-	import->counts->lost_indexes += fails;
-	import_print("%sthe search index %.*s of database %u is not imported: "
-		     "%s",
-	    fails ? "" : "note: ", TEXT_SHOWN(index->name, NAME_SHOWN_BYTES),
-	    index->database, err->text);
+	snprintf(text, sizeof(text),
+	    "the search index %.*s of database %u is not imported: %s",
+	    TEXT_SHOWN(index->name, NAME_SHOWN_BYTES), index->database,
+	    err->text);
+	import_sanitize(text);
+	if (err->code == STATUS_CONFLICT && options->only_absent) {
+		kvctl_note("%s", text);
+	} else if (err->code == STATUS_CONFLICT ||
+	    err->code == STATUS_CORRUPT || index->is_module_data) {
+		import->counts->lost_indexes++;
+		import_print("%s", text);
+	} else {
+		/* The node can have no such index, but takes all keys. */
+		kvctl_shortfall("%s; --skip MODULE imports no index", text);
+	}
 	return STATUS_OK;
 }
 
@@ -136,8 +143,8 @@ import_indexes_write(const struct import_options *options,
 		return STATUS_OK;
 	if (!import_takes_indexes(options->kvctl)) {
 		if (!options->is_dry_run)
-			import_print("note: search indexes are not imported, "
-				     "because of the key range or --skip");
+			kvctl_note("search indexes are not imported, "
+				   "because of the key range or --skip");
 		return STATUS_OK;
 	}
 	while (status == STATUS_OK && index_list_next(&listed, &index))

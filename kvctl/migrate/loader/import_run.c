@@ -4,23 +4,22 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "common/base/arithmetic.h"
 #include "common/base/buffer.h"
 #include "common/base/mem.h"
 #include "common/os/clock.h"
-#include "common/os/file.h"
 #include "common/os/path.h"
 #include "common/client/moment.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/migrate/formats/import_contents.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/cli/progress.h"
+#include "kvctl/migrate/formats/import_dump.h"
 #include "kvctl/migrate/formats/import_json.h"
 #include "kvctl/migrate/loader/import_indexes.h"
+#include "kvctl/migrate/loader/import_position.h"
+#include "kvctl/migrate/loader/import_replace.h"
 #include "kvctl/migrate/loader/import_targets.h"
 #include "kvctl/shard/shard_selection.h"
 #include "kvctl/migrate/target/function_libraries.h"
@@ -32,26 +31,7 @@
 #define KEEP_MS 1000
 #define ITEMS_PER_LOOK 1024 /* at the clock */
 #define NO_DATABASE (-1)
-#define ENCODING_BYTES_MAX 48
 #define PART 0 /* number of a write that has not all of an entry */
-
-/* How far a file has been imported: the contents of FILE.position. */
-struct position {
-	uint64_t done; /* entries from the beginning on */
-	uint64_t started_ms; /* from when times to live count */
-	/* The file, as it was then. */
-	uint64_t size_bytes;
-	uint64_t time_ns;
-	/* The second line, which releases before 0.6.0 omit. */
-	struct node_identity store;
-	/* The option --encoding, or "". If given, it ends the first line. */
-	char encoding[ENCODING_BYTES_MAX];
-};
-
-#define FORM \
-	"kvctl import 1: %" PRIu64 " done, %" PRIu64 " %" PRIu64 " %" PRIu64
-#define SCAN_FORM \
-	"kvctl import 1: %" SCNu64 " done, %" SCNu64 " %" SCNu64 " %" SCNu64
 
 /* Of the entry whose replies a target is receiving. */
 struct entry_result {
@@ -69,8 +49,7 @@ struct import {
 	uint64_t skipped_libraries;
 	struct import_indexes indexes; /* created last, by every run */
 
-	struct position position;
-	char position_path[PATH_BYTES_MAX]; /* "": too long for one */
+	struct import_position position;
 	uint64_t next_keep_ms;
 	/* Of a value that takes several writes. */
 	unsigned parts; /* so far */
@@ -83,6 +62,15 @@ struct import {
 };
 
 void
+import_sanitize(char *text)
+{
+	for (uint8_t *at = (uint8_t *)text; *at != '\0'; at++)
+		if (*at < ' ' || *at == 0x7f ||
+		    (*at == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0))
+			*at = '?';
+}
+
+void
 import_print(const char *format, ...)
 {
 	char text[PATH_BYTES_MAX + ERROR_TEXT_BYTES_MAX];
@@ -91,27 +79,38 @@ import_print(const char *format, ...)
 	va_start(arguments, format);
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
-	/* Control characters could move the cursor of a terminal. */
-	for (uint8_t *at = (uint8_t *)text; *at != '\0'; at++)
-		if (*at < ' ' || *at == 0x7f ||
-		    (*at == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0))
-			*at = '?';
+	import_sanitize(text);
 	(void)kvctl_say(EXIT_DONE, "%s", text);
+}
+
+const char *
+import_shown_path(const struct import_options *options)
+{
+	return strcmp(options->path, "-") == 0 ? "standard input"
+					       : options->path;
 }
 
 static void
 report_invalid(struct import *import, uint64_t line, const struct error *err)
 {
-	const char *path = import->options->path;
-
 	import->counts->wrong++;
 	/* A dry run keeps counting, but reports only this many. */
 	if (import->counts->wrong - 1 > import->options->errors_max)
 		return;
 	import_print("%s, %s %" PRIu64 ": %s",
-	    strcmp(path, "-") == 0 ? "standard input" : path,
+	    import_shown_path(import->options),
 	    import_reader_contents(import->reader) != NULL ? "byte" : "line",
 	    line, err->text);
+}
+
+/* For an error that reading alone finds, as a first pass may have. */
+static void
+report_unreadable(struct import *import, const struct error *err)
+{
+	if (import->options->is_known)
+		import->counts->wrong++;
+	else
+		report_invalid(import, import->place.line, err);
 }
 
 /* After a refusal, --continue would skip that entry and report success. */
@@ -149,75 +148,6 @@ on_answer(
 		advance_position(import);
 }
 
-static bool
-read_position(FILE *file, struct position *out)
-{
-	char line[2 * NODE_IDENTITY_LINE_BYTES];
-
-	return fgets(line, sizeof(line), file) != NULL &&
-	    sscanf(line, SCAN_FORM " %47[^\n]", &out->done, &out->started_ms,
-		&out->size_bytes, &out->time_ns, out->encoding) >= 4 &&
-	    (fgets(line, sizeof(line), file) == NULL ||
-		node_identity_parse(line, &out->store));
-}
-
-/* Finds out where to begin. */
-static enum status
-take_position(struct import *import, struct error *err)
-{
-	const char *path = import->options->path;
-	struct position *position = &import->position;
-	struct position kept = {0};
-	char shard[sizeof(".shard-4294967295")] = "";
-	struct stat info;
-	FILE *file;
-	bool is_valid;
-
-	position->started_ms = clock_wall_ms(&clock_system);
-	if (import->options->encoding != NULL)
-		snprintf(position->encoding, sizeof(position->encoding), "%s",
-		    import->options->encoding);
-	if (strcmp(path, "-") != 0 && stat(path, &info) == 0 &&
-	    S_ISREG(info.st_mode)) {
-		position->size_bytes = (uint64_t)info.st_size;
-		position->time_ns = (uint64_t)info.st_mtim.tv_sec * 1000000000 +
-		    (uint64_t)info.st_mtim.tv_nsec;
-	}
-	import->progress.bytes_all = position->size_bytes;
-	import->progress.started_ms = moment_ms();
-	if (import->options->shard != NULL)
-		snprintf(shard, sizeof(shard), ".shard-%u",
-		    import->options->shard->number);
-	if (snprintf(import->position_path, PATH_BYTES_MAX, "%s%s.position",
-		path, shard) >= PATH_BYTES_MAX)
-		import->position_path[0] = '\0';
-	file = import->options->goes_on ? fopen(import->position_path, "re")
-					: NULL;
-	if (file == NULL)
-		return STATUS_OK;
-	is_valid = read_position(file, &kept);
-	fclose(file);
-	if (!is_valid)
-		return error_set(err, STATUS_INVALID,
-		    "%s is not a valid import position; remove it",
-		    import->position_path);
-	if (kept.size_bytes != position->size_bytes ||
-	    kept.time_ns != position->time_ns)
-		return error_set(err, STATUS_INVALID,
-		    "%s has changed since the interrupted run; import it "
-		    "without --continue",
-		    path);
-	if (strcasecmp(kept.encoding, position->encoding) != 0)
-		return error_set(err, STATUS_INVALID,
-		    "the interrupted run had %s%s; resume it likewise, or "
-		    "import all entries again without --continue",
-		    kept.encoding[0] != '\0' ? "--encoding " : "no --encoding",
-		    kept.encoding);
-	*position = kept;
-	import->counts->skipped = position->done;
-	return STATUS_OK;
-}
-
 /* The entries before the position are only in the store that it names. */
 static enum status
 bind_position(struct import *import, struct error *err)
@@ -231,32 +161,10 @@ bind_position(struct import *import, struct error *err)
 		    "one was restored or recovered since; resume it with an "
 		    "--endpoint of that store, or remove %s to import all "
 		    "entries here",
-		    import->position_path);
+		    import->position.path);
 	if (store.instance_id != 0 && !import->options->is_dry_run)
 		import->position.store = store;
 	return STATUS_OK;
-}
-
-/*
- * The position lags by at most a second, and repeated writes give the same
- * result. Failing to store it is therefore not an error.
- */
-static void
-keep_position(const struct import *import)
-{
-	const struct position *position = &import->position;
-	struct buffer text = {0};
-	struct error ignored;
-
-	buffer_printf(&text, FORM "%s%s\n", position->done,
-	    position->started_ms, position->size_bytes, position->time_ns,
-	    position->encoding[0] != '\0' ? " " : "", position->encoding);
-	if (position->store.is_known)
-		node_identity_format(&position->store, &text);
-	if (import->position_path[0] != '\0')
-		(void)!file_put(file_system_real(), import->position_path,
-		    buffer_slice(&text), &ignored);
-	buffer_deinit(&text);
 }
 
 bool
@@ -278,8 +186,8 @@ import_open_targets(const struct kvctl *kvctl, struct target_set *set)
 	if (!import_is_check(kvctl)) {
 		code = node_client_log_in(kvctl);
 	} else if (node_client_probe(kvctl, &err) != STATUS_OK) {
-		import_print("note: the node's size limits are not checked: %s",
-		    err.text);
+		kvctl_note(
+		    "the node's size limits are not checked: %s", err.text);
 		target_set_add_store(set, NULL);
 		return code;
 	}
@@ -363,7 +271,7 @@ is_wanted(struct import *import, struct frame_request *request, uint64_t number)
 		return false;
 	if (set_database(import, request, &err) != STATUS_OK ||
 	    set_condition(import, request, &err) != STATUS_OK) {
-		report_invalid(import, import->place.line, &err);
+		report_unreadable(import, &err);
 		return false;
 	}
 	if (options->shard != NULL &&
@@ -378,6 +286,8 @@ is_wanted(struct import *import, struct frame_request *request, uint64_t number)
 		import->counts->expired += !is_done;
 		return false;
 	}
+	if (request->database > import->counts->last_database)
+		import->counts->last_database = request->database;
 	import->progress.keys += !is_done;
 	return !is_done;
 }
@@ -522,7 +432,7 @@ look_around(struct import *import, struct error *err)
 		return err->code;
 	advance_position(import);
 	if (import->position.done > 0)
-		keep_position(import);
+		import_position_store(&import->position);
 	return STATUS_OK;
 }
 
@@ -543,10 +453,10 @@ take_all(struct import *import, struct error *err)
 			break;
 		import->place = import_reader_place(import->reader);
 		number += !import->place.goes_on && !import->place.is_library;
-		if (found != IMPORT_ITEM && import->options->is_known)
-			import->counts->wrong++;
-		else if (found != IMPORT_ITEM)
-			report_invalid(import, import->place.line, err);
+		counts->is_refused =
+		    found == IMPORT_BROKEN && err->code == STATUS_CONFLICT;
+		if (found != IMPORT_ITEM)
+			report_unreadable(import, err);
 		else if ((import->place.is_library
 				 ? take_library(import, request.value, err)
 				 : take_item(import, &request, number, err)) !=
@@ -576,8 +486,7 @@ take_all(struct import *import, struct error *err)
 	    !import->options->is_base && !import->options->is_dry_run)
 		return error_set(err, STATUS_INVALID,
 		    "the file is an AOF, and its commands were not applied; "
-		    "import the file by its name, without --continue and "
-		    "--partial");
+		    "import the file by its name");
 	if (counts->is_whole)
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
@@ -591,10 +500,10 @@ void
 import_report_split(uint64_t count)
 {
 	if (count > 0)
-		import_print("warning: %" PRIu64 " transactions or commands "
-			     "of the source spanned shards, and were applied "
-			     "by slot. The shards refuse such requests from "
-			     "clients with CROSSSLOT",
+		kvctl_warn("%" PRIu64 " transactions or commands "
+			   "of the source spanned shards, and were applied "
+			   "by slot. The shards refuse such requests from "
+			   "clients with CROSSSLOT",
 		    count);
 }
 
@@ -607,9 +516,40 @@ import_report_losses(
 	if (import_contents_check_losses(contents,
 		kvctl->arguments->options[OPTION_SKIP], &err) == STATUS_OK)
 		return EXIT_DONE;
-	return import_is_check(kvctl)
-	    ? kvctl_say(EXIT_DONE, "note: %s", err.text)
-	    : kvctl_say(EXIT_REFUSED, "the import is incomplete: %s", err.text);
+	if (!import_is_check(kvctl))
+		return kvctl_say(
+		    EXIT_REFUSED, "the import is incomplete: %s", err.text);
+	kvctl_note("%s", err.text);
+	return EXIT_DONE;
+}
+
+/* Names what the options have left out, and what the file may not mean. */
+static void
+report_remarks(const struct import *import)
+{
+	const struct import_dump *dump = import_reader_dump(import->reader);
+	uint64_t total_line = import_reader_total_line(import->reader);
+
+	if (import->skipped_libraries > 0)
+		kvctl_note("%" PRIu64 " function libraries are not imported, "
+			   "because of the key range or --skip",
+		    import->skipped_libraries);
+	if (dump->leased > 0)
+		kvctl_note(
+		    "%" PRIu64 " leased keys are left out", dump->leased);
+	if (dump->flagged > 0)
+		kvctl_note("%" PRIu64 " keys lose their flags", dump->flagged);
+	if (dump->hides_sessions)
+		kvctl_warn("consul kv export does not show sessions, so a key "
+			   "that one has acquired without the flags of consul "
+			   "lock becomes permanent; the output of "
+			   "/v1/kv/?recurse shows them, and imports too");
+	if (import->counts->is_whole && total_line > 0)
+		kvctl_warn("the row in line %" PRIu64
+			   " looks like a total, and is imported like any "
+			   "other row; if it is one, remove the row, and its "
+			   "key from the node",
+		    total_line);
 }
 
 /* Ends an import that has begun. */
@@ -625,25 +565,22 @@ finish(struct import *import, enum status status, const struct error *err)
 	if (contents != NULL && import->options->contents != NULL)
 		*import->options->contents = *contents;
 	progress_clear();
-	if (import->skipped_libraries > 0 && !import->options->is_dry_run)
-		import_print("note: %" PRIu64
-			     " function libraries are not imported, "
-			     "because of the key range or --skip",
-		    import->skipped_libraries);
-	if (counts->is_whole && import_reader_total_line(import->reader) > 0)
-		import_print("warning: the row in line %" PRIu64
-			     " looks like a total, and is imported like any "
-			     "other row; if it is one, remove the row, and its "
-			     "key from the node",
-		    import_reader_total_line(import->reader));
+	if (!import->options->is_dry_run ||
+	    import_is_check(import->options->kvctl))
+		report_remarks(import);
+	counts->has_whole_store = import_reader_has_whole_store(import->reader);
 	counts->seconds = progress_seconds(&import->progress);
 	/* A resumed import would skip the keys that were evicted. */
 	counts->can_resume = !counts->is_read && has_position &&
 	    !target_set_has_eviction(import->options->targets);
 	if (counts->can_resume)
-		keep_position(import);
+		import_position_store(&import->position);
 	else if (has_position)
-		(void)unlink(import->position_path);
+		import_position_remove(&import->position);
+	/* The caller of a first pass says what follows from the errors. */
+	if (status != STATUS_OK && import->options->is_first_pass &&
+	    counts->is_read)
+		return EXIT_REFUSED;
 	if (status != STATUS_OK)
 		return kvctl_fail(err);
 	return counts->wrong == 0 ? EXIT_DONE : EXIT_REFUSED;
@@ -668,33 +605,66 @@ attach_targets(struct import *import)
 							: kvctl_refuse(&err);
 }
 
+static enum status
+open_reader(struct import *import, struct error *err)
+{
+	const struct import_options *options = import->options;
+	struct import_reader_options reading = import_reading(options);
+
+	reading.rdb = (struct import_rdb_options){
+	    /* No field of a hash has expired at time 0. */
+	    .now_ms =
+		options->holds_deadlines ? 0 : import->position.started_ms,
+	    .is_at_once = options->only_absent,
+	    .has_key = has_key,
+	    .context = options,
+	    .indexes = &import->indexes.list,
+	    .is_keys_only = kvctl_has_key_range(options->kvctl)};
+	return import_reader_open(
+	    options->path, &reading, &import->reader, err);
+}
+
+struct import_reader_options
+import_reading(const struct import_options *options)
+{
+	const struct arguments *arguments = options->kvctl->arguments;
+
+	return (struct import_reader_options){.form = options->form,
+	    .csv = options->csv,
+	    .encoding = options->encoding,
+	    .skipped = arguments->options[OPTION_SKIP],
+	    .is_partial = arguments_has(arguments, OPTION_PARTIAL),
+	    .input = options->input};
+}
+
 static enum exit_code
 run(struct import *import)
 {
 	const struct import_options *options = import->options;
-	struct import_reader_options reading = {options->form, options->csv,
-	    {.is_at_once = options->only_absent,
-		.has_key = has_key,
-		.context = options,
-		.indexes = &import->indexes.list,
-		.is_keys_only = kvctl_has_key_range(options->kvctl)},
-	    options->encoding};
 	enum exit_code code = EXIT_DONE;
 	enum status status;
 	struct error err;
 
-	if (take_position(import, &err) != STATUS_OK)
+	import_position_init(&import->position, options);
+	if ((options->goes_on &&
+		import_position_load(&import->position, options, &err) !=
+		    STATUS_OK) ||
+	    open_reader(import, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	/* No field of a hash has expired at time 0. */
-	if (!options->holds_deadlines)
-		reading.rdb.now_ms = import->position.started_ms;
-	if (import_reader_open(
-		options->path, &reading, &import->reader, &err) != STATUS_OK)
-		return kvctl_refuse(&err);
+	import->counts->skipped = import->position.done;
+	import->progress.bytes_all = import->position.size_bytes;
+	import->progress.started_ms = moment_ms();
 	if (options->targets != NULL)
 		code = attach_targets(import);
 	if (code != EXIT_DONE)
 		return code;
+	if (options->replacement != NULL && import->position.done == 0) {
+		/* It counts entries that are about to be deleted. */
+		import_position_remove(&import->position);
+		if (import_replace_run(options->kvctl, options->targets,
+			options->replacement, &err) != STATUS_OK)
+			return kvctl_fail(&err);
+	}
 	status = take_all(import, &err);
 	return finish(import, status, &err);
 }

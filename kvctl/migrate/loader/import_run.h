@@ -3,7 +3,7 @@
  *
  * FILE.position records the progress, so that an interrupted import can resume,
  * also after a signal. The last writes are then repeated, with the same result.
- * It also names the store, and the import resumes on no other.
+ * The import resumes on no other store, and with no other options.
  *
  * Invalid entries, and the reasons for waiting, are reported on stderr.
  */
@@ -18,6 +18,7 @@
 #include "kvctl/cli/kvctl.h"
 
 struct import_contents;
+struct import_replacement;
 struct import_scope;
 struct progress;
 struct selected_shard;
@@ -30,16 +31,20 @@ struct import_options {
 	/* Opened if needed. A trial without targets needs no node. */
 	struct target_set *targets;
 	const char *path; /* "-" is standard input */
+	struct import_input *input; /* that file; NULL: it is not open yet */
 	enum import_form form;
 	const char *encoding; /* of a text file without a byte-order mark */
 	struct import_csv_options csv;
 	uint64_t errors_max; /* wrong entries that do not stop the import */
 	bool is_dry_run; /* nothing is written */
+	bool is_first_pass; /* a dry run, before the one that writes */
 	bool only_absent;
 	bool is_base; /* commands may follow it, as in an AOF */
 	bool goes_on; /* where the last run on this file was ended */
 	/* The file's errors were already reported; only count them. */
 	bool is_known;
+	/* What --replace deletes first, unless the run resumes. May be NULL. */
+	const struct import_replacement *replacement;
 
 	/* Selects a source database and slots. NULL: all. */
 	const struct import_scope *scope;
@@ -69,8 +74,11 @@ struct import_counts {
 	uint64_t wrong;
 	uint64_t skipped; /* written by a run before */
 	double seconds;
+	unsigned last_database; /* the highest that gets an entry */
+	bool has_whole_store; /* the file is known to */
 	bool is_read; /* as far as the file allows, and all has its answer */
 	bool is_whole; /* and that was up to its end */
+	bool is_refused; /* it is not, but for another reason than damage */
 	bool can_resume; /* it is not, but `goes_on` does the rest */
 };
 
@@ -79,6 +87,16 @@ bool import_takes_libraries(const struct kvctl *kvctl);
 
 /* Returns true with --check or --dry-run. */
 bool import_is_check(const struct kvctl *kvctl);
+
+/* Returns the options for a reader, except for those of RDB files. */
+struct import_reader_options
+import_reading(const struct import_options *options);
+
+/* Returns the file's name for a message. */
+const char *import_shown_path(const struct import_options *options);
+
+/* Replaces control characters, which could move the cursor of a terminal. */
+void import_sanitize(char *text);
 
 /* Prints a line to stderr, and escapes what a file or a server has put in. */
 void import_print(const char *format, ...) PRINTF_LIKE(1, 2);

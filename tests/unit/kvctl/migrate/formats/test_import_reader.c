@@ -140,11 +140,11 @@ what_is_wrong_in_json_is_named_and_the_rest_read(void)
 		"1 wrong: a string is not ;2 wrong: a string has an ;"
 		"3 wrong: this is output o;"},
 	    {"{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\",\"val",
-		"1 put 0:a=1;2 wrong: a string has no ;"},
+		"1 put 0:a=1;2 broken: the file ends in;"},
 	    {"[{\"key\":\"a\",\"value\":\"1\"},\n{\"key\":\"b\"",
 		"1 put 0:a=1;2 broken: the file ends in;"},
 	    {"[{\"key\":\"a\",\"value\":\"1\"},",
-		"1 put 0:a=1;2 broken: the file ends be;"},
+		"1 put 0:a=1;1 broken: the file ends be;"},
 	    {"{\"entries\": [{\"key\":\"a\"}]}\n",
 		"1 wrong: entries is an ar;"},
 	    {"{\n  \"a\": 1,\n  \"b\": {\"c\": 1}\n}\n",
@@ -202,7 +202,7 @@ what_etcdctl_prints_is_not_taken_as_text(void)
 	static const struct row rows[] = {
 	    {"{\"header\":{\"cluster_id\":1},\"kvs\":[{\"key\":\"Zm9v\","
 	     "\"value\":\"YmFy\"}],\"count\":1}",
-		"1 wrong: this is base64 o;"},
+		"1 put 0:foo=bar;"},
 	    {"{\"key\":\"Zm9v\",\"create_revision\":2,\"value\":\"YmFy\"}",
 		"1 wrong: this is base64 o;"},
 	};
