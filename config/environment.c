@@ -1,12 +1,17 @@
 #include "config/environment.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/nearest.h"
 #include "config/config.h"
 
 #define PREFIX "KVSTORE_"
+/* A refusal needs a closer name than a hint does: TLS_CA is not TLS_KEY. */
+#define LETTERS_PER_TYPO 4
+#define TYPOS_MAX 3
 
 static const char *
 find_variable(char *const *environment, const char *name)
@@ -25,6 +30,8 @@ enum status
 config_load_environment(
     struct config *config, char *const *environment, struct error *err)
 {
+	if (environment_check_names(environment, err) != STATUS_OK)
+		return err->code;
 	for (size_t i = 0; i < CONFIG_KEY_COUNT; i++) {
 		char name[SCHEMA_NAME_BYTES_MAX];
 		const char *text;
@@ -40,66 +47,110 @@ config_load_environment(
 	return STATUS_OK;
 }
 
-/* As KVSTORE_SERVICE_HOST, KVSTORE_PORT=tcp://..., KVSTORE_PORT_80_TCP. */
+/* Kubernetes sets these for each service whose name begins with kvstore. */
 static bool
-is_of_service(const char *variable)
+is_of_service(const char *name, const char *value)
 {
-	return strstr(variable, "_SERVICE_") != NULL ||
-	    strstr(variable, "_PORT_") != NULL ||
-	    strstr(variable, "://") != NULL;
+	const char *port = strstr(name, "_PORT_");
+	size_t size = strlen(name);
+
+	return strstr(name, "_SERVICE_HOST") != NULL ||
+	    strstr(name, "_SERVICE_PORT") != NULL ||
+	    (port != NULL && isdigit((unsigned char)port[strlen("_PORT_")])) ||
+	    (strcmp(name + size - strlen("_PORT"), "_PORT") == 0 &&
+		strstr(value, "://") != NULL);
 }
 
-/* With them kvctl finds the node, and its user logs in. */
+/* Copies the name. Returns false unless the variable is meant for kvstore. */
 static bool
-is_of_client(const char *variable)
+parse_name(const char *variable, char name[SCHEMA_NAME_BYTES_MAX])
 {
-	return strcmp(variable, PREFIX "SECRET_FILE") == 0 ||
-	    strcmp(variable, PREFIX "ENDPOINT") == 0;
+	size_t size = strcspn(variable, "=");
+
+	if (strncmp(variable, PREFIX, strlen(PREFIX)) != 0)
+		return false;
+	snprintf(name, SCHEMA_NAME_BYTES_MAX, "%.*s", (int)size, variable);
+	return !is_of_service(name, variable + size);
 }
 
-/* The variable that `name` is, or may have been meant to be; NULL if none. */
-static const char *
-find_name(char names[][SCHEMA_NAME_BYTES_MAX], size_t count, const char *name)
-{
-	struct nearest nearest = {.wrong = name + strlen(PREFIX)};
+/* How a name relates to the variables that the programs read. */
+struct match {
+	bool is_known;
+	bool is_misspelled;
+	char nearest[SCHEMA_NAME_BYTES_MAX]; /* empty if none is similar */
+};
 
-	for (size_t i = 0; i < count; i++) {
-		if (strcmp(names[i], name) == 0)
-			return names[i];
-		nearest_offer(&nearest, names[i] + strlen(PREFIX));
+static struct match
+match_name(const char *name)
+{
+	/* The server's file, kvctl's variables, and the Redis image's. */
+	static const char *const others[] = {PREFIX "CONFIG", PREFIX "ENDPOINT",
+	    PREFIX "SECRET_FILE", PREFIX "IMPORT", PREFIX "START_TIMEOUT"};
+	char settings[CONFIG_KEY_COUNT][SCHEMA_NAME_BYTES_MAX];
+	char upper[SCHEMA_NAME_BYTES_MAX] = "";
+	struct nearest nearest = {.wrong = upper + strlen(PREFIX)};
+	struct match match = {0};
+	size_t size;
+
+	for (size_t i = 0; name[i] != '\0'; i++)
+		upper[i] = (char)toupper((unsigned char)name[i]);
+	for (size_t i = 0; i < CONFIG_KEY_COUNT; i++) {
+		schema_environment_name((enum config_key)i, settings[i]);
+		nearest_offer(&nearest, settings[i] + strlen(PREFIX));
 	}
-	return nearest.best == NULL ? NULL : nearest.best - strlen(PREFIX);
+	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+		nearest_offer(&nearest, others[i] + strlen(PREFIX));
+	if (nearest.best == NULL)
+		return match;
+	snprintf(
+	    match.nearest, sizeof(match.nearest), PREFIX "%s", nearest.best);
+	size = u64_max(strlen(nearest.best), strlen(nearest.wrong));
+	match.is_known = strcmp(match.nearest, name) == 0;
+	match.is_misspelled = !match.is_known &&
+	    nearest.distance <= u64_min(size / LETTERS_PER_TYPO, TYPOS_MAX);
+	return match;
+}
+
+enum status
+environment_check_names(char *const *environment, struct error *err)
+{
+	for (; *environment != NULL; environment++) {
+		char name[SCHEMA_NAME_BYTES_MAX];
+		const char *value = strchr(*environment, '=');
+		struct match match;
+
+		if (value == NULL || value[1] == '\0' ||
+		    !parse_name(*environment, name))
+			continue;
+		match = match_name(name);
+		if (match.is_misspelled)
+			return error_set(err, STATUS_INVALID,
+			    "%s is not a setting; did you mean %s? Rename or "
+			    "unset the variable",
+			    name, match.nearest);
+	}
+	return STATUS_OK;
 }
 
 void
 environment_list_ignored(char *const *environment, struct buffer *out)
 {
-	char names[CONFIG_KEY_COUNT + 1][SCHEMA_NAME_BYTES_MAX];
-
-	for (size_t i = 0; i < CONFIG_KEY_COUNT; i++)
-		schema_environment_name((enum config_key)i, names[i]);
-	/* And the one that names the file with the settings. */
-	snprintf(
-	    names[CONFIG_KEY_COUNT], SCHEMA_NAME_BYTES_MAX, "%sCONFIG", PREFIX);
 	for (; *environment != NULL; environment++) {
 		char name[SCHEMA_NAME_BYTES_MAX];
-		const char *found;
+		struct match match;
 
-		snprintf(name, sizeof(name), "%.*s",
-		    (int)strcspn(*environment, "="), *environment);
-		if (strncmp(name, PREFIX, strlen(PREFIX)) != 0 ||
-		    is_of_service(*environment) || is_of_client(name))
+		if (!parse_name(*environment, name))
 			continue;
-		found = find_name(names, CONFIG_KEY_COUNT + 1, name);
-		if (found == NULL)
+		match = match_name(name);
+		if (match.nearest[0] == '\0')
 			buffer_printf(out,
 			    "%s is not a setting, and is ignored; -help lists "
 			    "the settings\n",
 			    name);
-		else if (strcmp(found, name) != 0)
+		else if (!match.is_known)
 			buffer_printf(out,
 			    "%s is not a setting, and is ignored; did you mean "
 			    "%s?\n",
-			    name, found);
+			    name, match.nearest);
 	}
 }

@@ -48,9 +48,9 @@ configuration_load(struct config *config, int argc, char **argv,
 	if (arguments->config_path != NULL &&
 	    config_load_files(config, arguments->config_path, err) != STATUS_OK)
 		return err->code == STATUS_INVALID ? EX_CONFIG : EX_NOINPUT;
-	warn_of_variables();
 	if (config_load_environment(config, environ, err) != STATUS_OK)
 		return EX_CONFIG;
+	warn_of_variables();
 	config_imply_users(config);
 	return config_check(config, err) == STATUS_OK ? EXIT_SUCCESS
 						      : EX_CONFIG;
