@@ -46,13 +46,16 @@ $(call library,kvctl,\
     backup/shards/set_create.c backup/shards/set_prune.c \
     cli/amount_text.c cli/arguments.c cli/connections_text.c cli/kvctl.c \
     cli/output.c cli/privacy.c cli/progress.c cli/secret_file.c \
-    cli/switch_answer.c cli/temporary_file.c cli/time_text.c cli/verbs.c \
+    cli/shell_word.c cli/switch_answer.c cli/temporary_file.c \
+    cli/time_text.c cli/verbs.c \
     cluster/cluster.c cluster/cluster_advice.c cluster/cluster_drain.c \
     cluster/cluster_recover.c cluster/cluster_upgrade.c \
     cluster/cluster_verbs.c \
-    connect/client_config.c connect/control.c connect/crash_report.c \
-    connect/ignored_endpoint.c connect/node_client.c connect/redis_login.c \
-    connect/remote_facts.c connect/sink.c connect/stored_indexes.c \
+    connect/advice.c connect/chosen_store.c connect/client_config.c \
+    connect/control.c connect/crash_report.c connect/endpoint_match.c \
+    connect/node_client.c connect/redis_login.c connect/remote_facts.c \
+    connect/same_store.c connect/sink.c connect/store_rule.c \
+    connect/stored_indexes.c \
     data/command_call.c data/command_verb.c data/data_verbs.c \
     data/delete_verb.c data/document_verbs.c data/merged_scan.c \
     data/search_verbs.c data/watch_command.c data/watch_verb.c \
@@ -125,7 +128,7 @@ $(call library,kvctl,\
     trace/top_verb.c trace/trace_line.c trace/trace_verb.c,\
     common/revision common/engine/move common/protocols/status \
     common/protocols/search common/client/redis frontend/core storaged/archive \
-    replicator/bootstrap kvctl/backup/s3,\
+    replicator/addresses replicator/bootstrap kvctl/backup/s3,\
     -lcrypto -ljansson -lnng -l:liblua5.1.a -lm $(LIBARCHIVE))
 $(call unit_tests,kvctl,\
     migrate/digest/test_value_digest \

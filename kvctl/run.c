@@ -9,8 +9,10 @@
 #include "common/revision/revision.h"
 #include "config/value.h"
 #include "kvctl/cli/arguments.h"
-#include "kvctl/connect/ignored_endpoint.h"
+#include "kvctl/connect/advice.h"
+#include "kvctl/connect/chosen_store.h"
 #include "kvctl/connect/node_client.h"
+#include "kvctl/connect/store_rule.h"
 #include "kvctl/cli/verbs.h"
 
 #define TIMEOUT_MS_DEFAULT 30000
@@ -84,27 +86,17 @@ note_line_ends(const struct arguments *arguments)
 		size_t size = strlen(word);
 
 		if (size > 0 && word[size - 1] == '\r')
-			fprintf(stderr,
-			    "kvctl: note: \"%.*s\" ends in a carriage return, "
-			    "as lines from Windows files do; it is kept as "
-			    "part of the argument\n",
+			kvctl_note(
+			    "\"%.*s\" ends in a carriage return, as lines "
+			    "from Windows files do; it is kept as "
+			    "part of the argument",
 			    (int)(size - 1), word);
 		if (encoding_skip_utf8_mark(slice_of_string(word)).size < size)
-			fprintf(stderr,
-			    "kvctl: note: \"%s\" begins with a byte-order "
-			    "mark, as Windows files do; it is kept as part of "
-			    "the argument\n",
+			kvctl_note("\"%s\" begins with a byte-order mark, as "
+				   "Windows files do; it is kept as part of "
+				   "the argument",
 			    word);
 	}
-}
-
-/* These verbs ask another node only with an explicit --endpoint. */
-static bool
-is_local_by_default(const struct verb *verb)
-{
-	return verb->run == kvctl_status || verb->run == kvctl_doctor ||
-	    verb->run == kvctl_cluster_status ||
-	    verb->run == kvctl_worker_list || verb->run == kvctl_index_list;
 }
 
 /* Takes the settings that all verbs share. */
@@ -116,10 +108,7 @@ prepare(struct kvctl *kvctl)
 	struct error err;
 
 	kvctl->data_dir = options[OPTION_DATA_DIR];
-	kvctl->timeout_ms =
-	    is_local_by_default(kvctl->verb) && options[OPTION_ENDPOINT] != NULL
-	    ? REMOTE_STATUS_TIMEOUT_MS
-	    : TIMEOUT_MS_DEFAULT;
+	kvctl->timeout_ms = TIMEOUT_MS_DEFAULT;
 	if (options[OPTION_TIMEOUT] != NULL &&
 	    (value_parse_seconds(options[OPTION_TIMEOUT], &kvctl->timeout_ms,
 		 &err) != STATUS_OK ||
@@ -151,19 +140,6 @@ prepare(struct kvctl *kvctl)
 		    "--output takes text or json, not %s; see kvctl --help",
 		    options[OPTION_OUTPUT]);
 	return EXIT_DONE;
-}
-
-static bool
-operates_on_this_host(const struct kvctl *kvctl)
-{
-	const struct verb *verb = kvctl->verb;
-
-	if (is_local_by_default(verb))
-		return !arguments_has(kvctl->arguments, OPTION_ENDPOINT);
-	/* A warning would garble the line that the shell completes. */
-	return verb_has_option(verb, OPTION_DATA_DIR) &&
-	    !verb_has_option(verb, OPTION_ENDPOINT) &&
-	    verb->run != kvctl_completion;
 }
 
 /*
@@ -201,9 +177,6 @@ check_empty_values(const struct kvctl *kvctl)
 static enum exit_code
 check_options(const struct kvctl *kvctl)
 {
-	static const enum option of_login[] = {OPTION_USER, OPTION_SECRET_FILE,
-	    OPTION_TLS, OPTION_TLS_AUTHORITY, OPTION_TLS_CERTIFICATE,
-	    OPTION_TLS_KEY, OPTION_COUNT};
 	const struct arguments *arguments = kvctl->arguments;
 	const struct verb *verb = kvctl->verb;
 	enum option foreign = foreign_option(arguments, verb);
@@ -215,8 +188,9 @@ check_options(const struct kvctl *kvctl)
 		    "with --data-dir");
 	if (foreign == OPTION_PREFIX && verb->run == kvctl_get)
 		return kvctl_misuse(kvctl,
-		    "get takes exact keys: use kvctl scan PREFIX to list the "
-		    "keys with a prefix");
+		    "get takes exact keys: use %s to list the keys with a "
+		    "prefix",
+		    ADVICE("scan PREFIX"));
 	if (foreign == OPTION_JSON)
 		return kvctl_misuse(kvctl,
 		    "this verb has no option --json; did you mean --output?");
@@ -234,9 +208,24 @@ check_options(const struct kvctl *kvctl)
 		return kvctl_say(EXIT_MISUSED,
 		    "--endpoint and --data-dir are mutually exclusive; see "
 		    "kvctl --help");
-	return is_local_by_default(verb) && operates_on_this_host(kvctl)
-	    ? kvctl_exclude(kvctl, of_login, "needs --endpoint")
-	    : EXIT_DONE;
+	return EXIT_DONE;
+}
+
+static enum exit_code
+choose_store(struct kvctl *kvctl)
+{
+	static const enum option of_login[] = {OPTION_USER, OPTION_SECRET_FILE,
+	    OPTION_TLS, OPTION_TLS_AUTHORITY, OPTION_TLS_CERTIFICATE,
+	    OPTION_TLS_KEY, OPTION_COUNT};
+	enum exit_code code = store_rule_apply(kvctl);
+
+	if (code != EXIT_DONE || store_rule_use(kvctl->verb) != STORE_BY_EITHER)
+		return code;
+	if (!chosen_store.is_remote)
+		return kvctl_exclude(kvctl, of_login, "needs --endpoint");
+	if (!arguments_has(kvctl->arguments, OPTION_TIMEOUT))
+		kvctl->timeout_ms = REMOTE_STATUS_TIMEOUT_MS;
+	return EXIT_DONE;
 }
 
 /* Redis puts the TTL after the value: SET KEY VALUE EX 60. */
@@ -315,8 +304,8 @@ run(struct arguments *arguments)
 	code = prepare(&kvctl);
 	if (code == EXIT_DONE)
 		code = take_keys(&kvctl);
-	if (code == EXIT_DONE && operates_on_this_host(&kvctl))
-		ignored_endpoint_warn(&kvctl);
+	if (code == EXIT_DONE)
+		code = choose_store(&kvctl);
 	if (code == EXIT_DONE)
 		code = verb->run(&kvctl);
 	node_client_close(node);
@@ -334,7 +323,9 @@ kvctl_run(int argc, char **argv)
 	if (arguments_parse(argc, argv, &arguments, &err) != STATUS_OK)
 		return kvctl_say(
 		    EXIT_MISUSED, "%s; see kvctl --help", err.text);
+	chosen_store.arguments = &arguments;
 	code = kvctl_conclude(run(&arguments));
+	chosen_store_clear();
 	if (fflush(stdout) != 0 || ferror(stdout))
 		return kvctl_say(EXIT_NO_OUTPUT, "cannot write the output");
 	return code;

@@ -9,6 +9,7 @@
 #define COMMON_IPC_CLUSTER_REPORT_H
 
 #define CLUSTER_REPORT_NAME "cluster.json"
+#define CLUSTER_REPORT_BYTES_MAX (1u << 18)
 
 /* A report older than this is stale. */
 #define CLUSTER_REPORT_FRESH_MS 10000u

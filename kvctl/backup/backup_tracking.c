@@ -18,6 +18,7 @@
 #include "kvctl/backup/s3/s3_location.h"
 #include "storaged/backup/backup_check.h"
 #include "storaged/backup/backup_folder.h"
+#include "kvctl/connect/advice.h"
 
 #define EVERY_MS_MIN 1000
 /* A job that names a new directory each day must not flood the metrics. */
@@ -139,9 +140,8 @@ check_room(const char *data_directory, const char *name, struct error *err)
 	backup_target_list_deinit(&list);
 	return has_room ? STATUS_OK
 			: error_set(err, STATUS_INVALID,
-			      "it has %d targets; retire some with kvctl "
-			      "backup forget",
-			      TARGETS_MAX);
+			      "it has %d targets; retire some with %s",
+			      TARGETS_MAX, ADVICE("backup forget"));
 }
 
 struct backup_target_file *
@@ -340,9 +340,8 @@ forget_target(const char *data_directory, const struct backup_target_list *list,
 	}
 	if (target == NULL)
 		return error_set(err, STATUS_NOT_FOUND,
-		    "%.150s is not a backup target of this node; kvctl status "
-		    "lists them",
-		    name);
+		    "%.150s is not a backup target of this node; %s lists them",
+		    name, ADVICE("status"));
 	if (target->is_follow_running)
 		return error_set(err, STATUS_BUSY,
 		    "kvctl backup follow is running for %.150s; stop it first",

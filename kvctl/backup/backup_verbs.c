@@ -6,6 +6,7 @@
 #include "kvctl/cli/arguments.h"
 #include "kvctl/backup/backup_create.h"
 #include "kvctl/cli/kvctl.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/shard/local_shard.h"
 #include "storaged/backup/backup_folder.h"
 #include "storaged/backup/pace.h"
@@ -45,8 +46,9 @@ kvctl_backup_create(const struct kvctl *kvctl)
 
 	if (is_stream && isatty(STDOUT_FILENO))
 		return kvctl_say(EXIT_MISUSED,
-		    "refusing to write a tar archive to a terminal; use kvctl "
-		    "backup create - > store.tar");
+		    "refusing to write a tar archive to a terminal; use %s > "
+		    "store.tar",
+		    ADVICE("backup create -"));
 	if (backup_tracking_parse_every(kvctl, &every_ms, &err) != STATUS_OK)
 		return kvctl_misuse(kvctl, "%s", err.text);
 	if (backup_folder_check_path(kvctl->words[0], &err) != STATUS_OK ||

@@ -7,8 +7,8 @@
 
 #include "common/base/nearest.h"
 #include "common/protocols/access/command_set.h"
-#include "common/client/client.h"
 #include "kvctl/cli/arguments.h"
+#include "kvctl/connect/advice.h"
 #include "common/protocols/binary/frame_format.h"
 
 /* Of the list of verbs. */
@@ -108,9 +108,12 @@ const char verb_common_options[] =
     "  --endpoint HOST:PORT  node to connect to, or a comma-separated list\n"
     "                        (the first available node is used; "
     "KVSTORE_ENDPOINT;\n"
-    "                        default: 127.0.0.1:9090, else the local node)\n"
+    "                        default: 127.0.0.1:9090, or the local node)\n"
     "  --data-dir DIR        use the local node that has this data directory\n"
-    "                        (default: ./data, else the installed service)\n"
+    "                        (default: ./data, or the installed service)\n"
+    "                        Without either option, kvctl stops if it finds "
+    "two\n"
+    "                        different stores\n"
     "  --user NAME           user to log in as (KVSTORE_USER)\n"
     "  --secret-file FILE    file with the password or token "
     "(KVSTORE_SECRET_FILE)\n"
@@ -304,7 +307,7 @@ static const struct {
     {"auth", "kvctl user"},
     {"bgsave", "kvctl backup create"},
     {"cat", "kvctl get"},
-    {"count", "redis-cli -p 9090 dbsize"},
+    {"count", "kvctl command dbsize"},
     {"create", "kvctl put"},
     {"defrag", "kvctl compact"},
     {"del", "kvctl delete"},
@@ -339,7 +342,7 @@ static const struct {
     {"snapshot", "kvctl backup create"},
     {"start", "systemctl start kvstore"},
     {"stop", "systemctl stop kvstore"},
-    {"txn", "redis-cli -p 9090 multi"},
+    {"txn", "kvctl command eval"},
     {"unlink", "kvctl delete"},
     {"verify", "kvctl backup verify"},
     {"version", "kvctl --version"},
@@ -414,10 +417,8 @@ guess(const char *word, char *out, size_t size)
 		    has_two ? " " : "", has_two ? verb->words[1] : "");
 		return;
 	}
-	/* With the port: without it, another server would be asked. */
 	if (command >= 0 && (unsigned)command < command_set_served()) {
-		snprintf(out, size, "redis-cli -p %s %s",
-		    strrchr(CLIENT_ENDPOINT_DEFAULT, ':') + 1, word);
+		snprintf(out, size, "%s", ADVICE("command %s", word));
 		return;
 	}
 	for (size_t i = 0; i < VERBS; i++)
@@ -453,7 +454,7 @@ verb_unknown(const char *const *words, size_t count)
 {
 	bool has_family = is_family(words[0]);
 	bool has_two = has_family && count > 1;
-	char meant[128] = "";
+	char meant[ADVICE_BYTES_MAX] = "";
 
 	if (has_two)
 		guess_of_family(words, meant, sizeof(meant));

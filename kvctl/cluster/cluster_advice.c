@@ -8,6 +8,7 @@
 #include "kvctl/cluster/cluster.h"
 #include "kvctl/cli/field.h"
 #include "common/protocols/status/cluster_voters.h"
+#include "kvctl/connect/advice.h"
 
 /* A busy disk may keep silent for less than that. */
 #define DISK_WAIT_MS 1000
@@ -51,9 +52,10 @@ cluster_advise_on_quorum_size(const json_t *status, struct buffer *out)
 	if (count < size && field_is(status, "write_refusal", ""))
 		buffer_printf(out,
 		    "quorum_size is %zu, but the cluster has %zu voter%s, so "
-		    "writes are acknowledged with fewer copies: run kvctl "
-		    "cluster add NODE --voter, or lower the setting\n",
-		    size, count, amount_text_plural((long long)count));
+		    "writes are acknowledged with fewer copies: run %s, or "
+		    "lower the setting\n",
+		    size, count, amount_text_plural((long long)count),
+		    ADVICE("cluster add NODE --voter"));
 }
 
 static void
@@ -154,9 +156,10 @@ advise_on_older(const json_t *member, struct buffer *out)
 	buffer_printf(out,
 	    "%s restarted with an older copy of its disk, lacks some of the "
 	    "entries up to %lld that it had acknowledged, and is excluded: run "
-	    "kvctl cluster remove %s, start it with a new, empty -data-dir, "
-	    "and run kvctl cluster add %s --voter\n",
-	    name, field_number(member, "lost_index"), name, name);
+	    "%s, start it with a new, empty -data-dir, and run %s\n",
+	    name, field_number(member, "lost_index"),
+	    ADVICE("cluster remove %s", name),
+	    ADVICE("cluster add %s --voter", name));
 }
 
 static void
@@ -186,8 +189,8 @@ advise_on_members(const json_t *status, long long now_s, struct buffer *out)
 		else if (!field_is_true(member, "up"))
 			buffer_printf(out,
 			    "%s is unreachable: start it or, if its disk is "
-			    "lost, run kvctl cluster remove %s\n",
-			    name, name);
+			    "lost, run %s\n",
+			    name, ADVICE("cluster remove %s", name));
 		else if (!field_is(member, "version", "") &&
 		    !field_is(first, "version", "") &&
 		    !field_is(member, "version", field_text(first, "version")))
@@ -284,9 +287,10 @@ advise_on_growth(const json_t *status, struct buffer *out)
 		if (field_is(node, "role", "standby") && match > 0 &&
 		    match + 1 >= first && match + CLUSTER_LAG_MAX >= last)
 			buffer_printf(out,
-			    "%s has caught up, but is not a voter: run kvctl "
-			    "cluster promote %s\n",
-			    field_text(node, "name"), field_text(node, "name"));
+			    "%s has caught up, but is not a voter: run %s\n",
+			    field_text(node, "name"),
+			    ADVICE("cluster promote %s",
+				field_text(node, "name")));
 	}
 	json_array_foreach(json_object_get(status, "strangers"), i, node)
 	{
@@ -296,11 +300,10 @@ advise_on_growth(const json_t *status, struct buffer *out)
 			buffer_printf(out, "%s\n", err.text);
 		else
 			buffer_printf(out,
-			    "%s, at %s, is waiting to join: run kvctl cluster "
-			    "add %s\n",
+			    "%s, at %s, is waiting to join: run %s\n",
 			    field_text(node, "name"),
 			    field_text(node, "address"),
-			    field_text(node, "name"));
+			    ADVICE("cluster add %s", field_text(node, "name")));
 	}
 }
 
@@ -399,10 +402,11 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 	if (field_is(status, "role", "forming") &&
 	    field_is(status, "data", "own"))
 		buffer_printf(out,
-		    "%s has data, but is not in a cluster yet: run kvctl "
-		    "cluster found to make it a one-node cluster, then kvctl "
-		    "cluster add on this node for each other node\n",
-		    field_text(status, "node"));
+		    "%s has data, but is not in a cluster yet: run %s to make "
+		    "it a one-node cluster, then %s on this node for each "
+		    "other node\n",
+		    field_text(status, "node"), ADVICE("cluster found"),
+		    ADVICE("cluster add"));
 	else if (field_is(status, "role", "forming") &&
 	    has_members_file(status))
 		buffer_printf(out,

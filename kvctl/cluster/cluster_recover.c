@@ -113,13 +113,13 @@ kvctl_cluster_recover(const struct kvctl *kvctl)
 		printf("%s is now a one-node cluster: start it. To add the "
 		       "other nodes, start them with\n"
 		       "new, empty data directories, and run kvctl cluster add "
-		       "NODE --voter here. Keep\n"
+		       "NODE --voter --data-dir %s here. Keep\n"
 		       "their old directories until you are sure that you need "
 		       "nothing from them.\n"
 		       "Make a new backup: an archive continues no older one.\n"
 		       "A shard serves no keys until kvctl shard rejoin has "
 		       "run.\n",
-		    remains.replica.name);
+		    remains.replica.name, directory);
 	} else {
 		print_remains(&remains);
 		print_advice(&remains, directory);

@@ -15,6 +15,7 @@
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/connect/advice.h"
 
 #define MEMBERS_MAX 16
 
@@ -39,9 +40,8 @@ check_member(const json_t *status, const json_t *member, const json_t *awaited,
 	if (!field_is_true(member, "up"))
 		return error_set(err,
 		    awaited != NULL ? STATUS_BUSY : STATUS_CONFLICT,
-		    "%s is unreachable: start it or, if it is lost, run kvctl "
-		    "cluster remove %s",
-		    name, name);
+		    "%s is unreachable: start it or, if it is lost, run %s",
+		    name, ADVICE("cluster remove %s", name));
 	if (is_awaited &&
 	    field_is(awaited, "incarnation", field_text(member, "incarnation")))
 		return error_set(err, STATUS_BUSY,
@@ -50,11 +50,12 @@ check_member(const json_t *status, const json_t *member, const json_t *awaited,
 	if (field_number(member, "match_index") + CLUSTER_LAG_MAX <
 	    field_number(status, "last_index"))
 		return error_set(err, STATUS_BUSY,
-		    "%s has not caught up: see kvctl cluster status", name);
+		    "%s has not caught up: see %s", name,
+		    ADVICE("cluster status"));
 	if (health[0] != '\0' && strcmp(health, "sound") != 0)
 		return error_set(err, STATUS_BUSY,
-		    "%s is repairing damaged data: see kvctl cluster status",
-		    name);
+		    "%s is repairing damaged data: see %s", name,
+		    ADVICE("cluster status"));
 	return STATUS_OK;
 }
 
@@ -65,8 +66,8 @@ judge(const json_t *status, const json_t *awaited, struct error *err)
 	size_t i;
 
 	if (!field_is(status, "role", "leader"))
-		return error_set(err, STATUS_BUSY,
-		    "there is no leader: see kvctl cluster status");
+		return error_set(err, STATUS_BUSY, "there is no leader: see %s",
+		    ADVICE("cluster status"));
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{
 		if (check_member(status, member, awaited, err) != STATUS_OK)

@@ -10,6 +10,7 @@
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cluster/cluster.h"
 #include "kvctl/cluster/cluster_advice.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/control.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"
@@ -175,7 +176,7 @@ enum exit_code
 kvctl_cluster_status(const struct kvctl *kvctl)
 {
 	json_t *facts = NULL;
-	enum exit_code code = remote_facts_are_wanted(kvctl)
+	enum exit_code code = remote_facts_are_wanted()
 	    ? remote_facts_ask(kvctl, &facts)
 	    : ask_local_facts(kvctl, &facts);
 
@@ -302,7 +303,9 @@ promote_later(const struct kvctl *kvctl, const json_t *node, struct error *err)
 		if (moment_ms() >= end_ms)
 			return error_wrap(err,
 			    "the node was added, but is not a voter yet; run "
-			    "kvctl cluster promote later");
+			    "%s later",
+			    ADVICE("cluster promote %s",
+				field_text(node, "name")));
 		sleep_ms(CLUSTER_POLL_MS);
 	}
 }
@@ -322,12 +325,13 @@ kvctl_cluster_add(const struct kvctl *kvctl)
 	if (add_node(kvctl, &add, &err) != STATUS_OK ||
 	    (is_voter && promote_later(kvctl, add.node, &err) != STATUS_OK))
 		code = kvctl_fail(&err);
+	else if (!kvctl->is_json && is_voter)
+		printf("%s%s%s is a member and a voter\n", add.name,
+		    add.address[0] != '\0' ? " at " : "", add.address);
 	else if (!kvctl->is_json)
-		printf("%s%s%s is a member%s\n", add.name,
-		    add.address[0] != '\0' ? " at " : "", add.address,
-		    is_voter
-			? " and a voter"
-			: "; kvctl cluster status shows when it has caught up");
+		printf("%s%s%s is a member; %s shows when it has caught up\n",
+		    add.name, add.address[0] != '\0' ? " at " : "", add.address,
+		    ADVICE("cluster status"));
 	json_decref(add.status);
 	return code;
 }
@@ -397,8 +401,8 @@ await_leader(const struct kvctl *kvctl, json_t **out, struct error *err)
 		sleep_ms(CLUSTER_POLL_MS);
 	}
 	return error_set(err, STATUS_UNKNOWN,
-	    "cluster creation is still in progress; see kvctl cluster status "
-	    "and the node's log");
+	    "cluster creation is still in progress; see %s and the node's log",
+	    ADVICE("cluster status"));
 }
 
 enum exit_code
@@ -421,8 +425,9 @@ kvctl_cluster_found(const struct kvctl *kvctl)
 		return kvctl_fail(&err);
 	if (!kvctl->is_json)
 		printf("%s is now a one-node cluster, with all its data; add "
-		       "nodes with kvctl cluster add NODE --voter\n",
-		    field_text(status, "node"));
+		       "nodes with %s\n",
+		    field_text(status, "node"),
+		    ADVICE("cluster add NODE --voter"));
 	json_decref(status);
 	local_shard_note_faults(kvctl);
 	return EXIT_DONE;

@@ -7,10 +7,10 @@
 
 #include "common/base/nearest.h"
 #include "config/source.h"
-#include "common/client/client.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/connect/chosen_store.h"
 #include "kvctl/connect/node_client.h"
 
 #define FILE_NAME "kvstore/kvctl.yaml"
@@ -21,7 +21,7 @@ static const struct row {
 	const char *variable;
 	bool is_path;
 } rows[CLIENT_SETTING_COUNT] = {
-    [CLIENT_ENDPOINT] = {"endpoint", OPTION_ENDPOINT, "KVSTORE_ENDPOINT"},
+    [CLIENT_ENDPOINT] = {"endpoint", OPTION_ENDPOINT, CLIENT_ENDPOINT_VARIABLE},
     [CLIENT_USER] = {"user", OPTION_USER, "KVSTORE_USER"},
     [CLIENT_SECRET] = {"secret", OPTION_COUNT, NULL},
     [CLIENT_SECRET_FILE] = {"secret_file", OPTION_SECRET_FILE,
@@ -201,7 +201,7 @@ take_file(
 
 /* Warns if others can access this file, which decides where secrets go. */
 static void
-note_mode(const struct client_config *config)
+warn_of_mode(const struct client_config *config)
 {
 	bool has_secret = config->values[CLIENT_SECRET].origin == config->path;
 	struct stat info;
@@ -209,14 +209,12 @@ note_mode(const struct client_config *config)
 	if (stat(config->path, &info) != 0)
 		return;
 	if ((info.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-		fprintf(stderr,
-		    "kvctl: note: other users can modify %s and so redirect "
-		    "your connections; restrict it with chmod 600\n",
+		kvctl_warn("other users can modify %s and so redirect your "
+			   "connections; restrict it with chmod 600",
 		    config->path);
 	else if (has_secret && (info.st_mode & (S_IRGRP | S_IROTH)) != 0)
-		fprintf(stderr,
-		    "kvctl: note: other users can read the secret in %s; "
-		    "restrict it with chmod 600\n",
+		kvctl_warn("other users can read the secret in %s; restrict it "
+			   "with chmod 600",
 		    config->path);
 }
 
@@ -250,8 +248,6 @@ load_file(struct client_config *config, struct error *err)
 	if (status == STATUS_OK)
 		status = take_file(config, &source, err);
 	source_close(&source);
-	if (status == STATUS_OK)
-		note_mode(config);
 	/* The file's secret is not used for a user that is set elsewhere. */
 	for (int i = CLIENT_SECRET; i <= CLIENT_SECRET_FILE; i++)
 		if (config->is_for_other &&
@@ -289,7 +285,23 @@ client_config_load(const struct arguments *arguments, struct client_config *out,
 			STATUS_OK)
 			return err->code;
 	}
-	return load_file(out, err);
+	if (load_file(out, err) != STATUS_OK)
+		return err->code;
+	warn_of_mode(out);
+	return STATUS_OK;
+}
+
+enum status
+client_config_load_endpoint(
+    bool reads_file, struct client_config *out, struct error *err)
+{
+	const char *text = getenv(CLIENT_ENDPOINT_VARIABLE);
+
+	*out = (struct client_config){0};
+	if (text != NULL && text[0] != '\0')
+		return set(
+		    out, CLIENT_ENDPOINT, text, CLIENT_ENDPOINT_VARIABLE, err);
+	return reads_file ? load_file(out, err) : STATUS_OK;
 }
 
 void
@@ -333,18 +345,16 @@ print_setting(const struct kvctl *kvctl, const char *name, const char *text,
 enum exit_code
 kvctl_config(const struct kvctl *kvctl)
 {
-	char local[ENDPOINT_BYTES_MAX];
 	struct client_config config;
 	struct error err;
 	enum status status =
 	    client_config_load(kvctl->arguments, &config, &err);
 
-	if (status == STATUS_OK &&
-	    client_config_text(&config, CLIENT_ENDPOINT) == NULL)
-		status = node_client_find_local(kvctl, local)
-		    ? set(&config, CLIENT_ENDPOINT, local, "local node", &err)
-		    : set(&config, CLIENT_ENDPOINT, CLIENT_ENDPOINT_DEFAULT,
-			  "default", &err);
+	if (status == STATUS_OK)
+		status = node_client_find_endpoints(kvctl, &err);
+	if (status == STATUS_OK)
+		status = set(&config, CLIENT_ENDPOINT, chosen_store.endpoints,
+		    chosen_store.origin, &err);
 	for (size_t i = 0; status == STATUS_OK && i < CLIENT_SETTING_COUNT;
 	     i++) {
 		const char *text =

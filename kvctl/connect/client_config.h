@@ -16,6 +16,8 @@
 #include "common/base/status.h"
 #include "common/os/path.h"
 
+#define CLIENT_ENDPOINT_VARIABLE "KVSTORE_ENDPOINT"
+
 struct arguments;
 
 enum client_setting {
@@ -43,6 +45,13 @@ struct client_config {
 /* The caller deinits *out whatever the status is. */
 enum status client_config_load(const struct arguments *arguments,
     struct client_config *out, struct error *err) MUST_CHECK;
+
+/*
+ * Like client_config_load(), but ignores the options, prints nothing, and may
+ * omit every setting except the endpoint.
+ */
+enum status client_config_load_endpoint(
+    bool reads_file, struct client_config *out, struct error *err) MUST_CHECK;
 
 /* Leaves no secret in memory. */
 void client_config_deinit(struct client_config *config);

@@ -1,7 +1,6 @@
 #include "kvctl/connect/control.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -13,21 +12,7 @@
 #include "common/store/store_layout.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"
-
-#define DATA_DIR_DEFAULT "data"
-#define DATA_DIR_SYSTEM "/var/lib/kvstore"
-#define RUNTIME_DIR_SYSTEM "/run/kvstore"
-
-/* Whether a unit calls us, whose node is the system's and runs. */
-static bool
-is_for_system(const struct kvctl *kvctl)
-{
-	const char *folder = getenv("RUNTIME_DIRECTORY");
-
-	return kvctl->data_dir == NULL && folder != NULL &&
-	    strcmp(folder, RUNTIME_DIR_SYSTEM) == 0 &&
-	    path_exists(RUNTIME_DIR_SYSTEM "/" SUPERVISOR_SOCKET_NAME);
-}
+#include "kvctl/connect/chosen_store.h"
 
 /* In another container, the owner's path may be missing or empty. */
 static bool
@@ -76,27 +61,35 @@ check_runtime_owner(
 }
 
 enum status
+control_read_runtime(
+    const char *directory, char path[PATH_BYTES_MAX], struct error *err)
+{
+	if (supervisor_client_find_runtime(directory, path, err) != STATUS_OK)
+		return err->code;
+	return check_runtime_owner(directory, path, err);
+}
+
+enum status
 control_find_runtime(
     const struct kvctl *kvctl, char path[PATH_BYTES_MAX], struct error *err)
 {
-	const char *directory =
-	    kvctl->data_dir != NULL ? kvctl->data_dir : DATA_DIR_DEFAULT;
-	enum status status;
+	const char *directory = kvctl->data_dir != NULL
+	    ? kvctl->data_dir
+	    : CONTROL_DATA_DIR_DEFAULT;
+	enum status status = STATUS_NOT_FOUND;
 
-	if (is_for_system(kvctl)) {
-		snprintf(path, PATH_BYTES_MAX, "%s", RUNTIME_DIR_SYSTEM);
-		return STATUS_OK;
-	}
 	if (strlen(directory) > PATH_BYTES_MAX / 2)
 		return error_set(
 		    err, STATUS_INVALID, "--data-dir: the path is too long");
-	status = supervisor_client_find_runtime(directory, path, err);
-	if (status == STATUS_OK) {
-		status = check_runtime_owner(directory, path, err);
-	} else if (kvctl->data_dir == NULL &&
-	    (status == STATUS_NOT_FOUND || path_exists(RUNTIME_DIR_SYSTEM))) {
+	if (!chosen_store.is_service)
+		status = control_read_runtime(directory, path, err);
+	if (status == STATUS_OK || status == STATUS_UNAVAILABLE)
+		return status;
+	if (kvctl->data_dir == NULL &&
+	    (status == STATUS_NOT_FOUND ||
+		path_exists(CONTROL_RUNTIME_DIR_SYSTEM))) {
 		/* What is called so here need not be a node's. */
-		snprintf(path, PATH_BYTES_MAX, "%s", RUNTIME_DIR_SYSTEM);
+		snprintf(path, PATH_BYTES_MAX, CONTROL_RUNTIME_DIR_SYSTEM);
 		status = STATUS_OK;
 	} else if (status == STATUS_NOT_FOUND) {
 		status = error_set(err, STATUS_UNAVAILABLE,
@@ -124,8 +117,9 @@ control_data_directory(const struct kvctl *kvctl, const char *runtime)
 {
 	if (kvctl->data_dir != NULL)
 		return kvctl->data_dir;
-	return strcmp(runtime, RUNTIME_DIR_SYSTEM) == 0 ? DATA_DIR_SYSTEM
-							: DATA_DIR_DEFAULT;
+	return strcmp(runtime, CONTROL_RUNTIME_DIR_SYSTEM) == 0
+	    ? CONTROL_DATA_DIR_SYSTEM
+	    : CONTROL_DATA_DIR_DEFAULT;
 }
 
 enum status
@@ -138,18 +132,15 @@ control_no_node(const char *runtime, struct error *err)
 }
 
 enum status
-control_ask(const struct kvctl *kvctl, const char *request, json_t **answer,
-    struct error *err)
+control_ask_at(const char *runtime, uint64_t timeout_ms, const char *request,
+    json_t **answer, struct error *err)
 {
-	char runtime[PATH_BYTES_MAX];
 	struct buffer line = {0};
 	enum status status;
 
 	*answer = NULL;
-	if (control_find_runtime(kvctl, runtime, err) != STATUS_OK)
-		return err->code;
-	status = supervisor_client_call(
-	    runtime, 0, request, kvctl->timeout_ms, &line, err);
+	status =
+	    supervisor_client_call(runtime, 0, request, timeout_ms, &line, err);
 	if (status == STATUS_UNAVAILABLE)
 		status = control_no_node(runtime, err);
 	if (status == STATUS_OK) {
@@ -167,4 +158,32 @@ control_ask(const struct kvctl *kvctl, const char *request, json_t **answer,
 		*answer = NULL;
 	}
 	return status;
+}
+
+enum status
+control_ask(const struct kvctl *kvctl, const char *request, json_t **answer,
+    struct error *err)
+{
+	char runtime[PATH_BYTES_MAX];
+
+	*answer = NULL;
+	if (control_find_runtime(kvctl, runtime, err) != STATUS_OK)
+		return err->code;
+	return control_ask_at(runtime, kvctl->timeout_ms, request, answer, err);
+}
+
+const char *
+control_find_port(const json_t *status)
+{
+	const char *port = NULL;
+	const json_t *listener;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "listeners"), i, listener)
+	{
+		if (field_is(listener, "role", "tcp") ||
+		    (field_is(listener, "role", "socket") && port == NULL))
+			port = field_text(listener, "address");
+	}
+	return port;
 }

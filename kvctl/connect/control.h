@@ -18,7 +18,19 @@
 #define CONTROL_OPERATOR_WORKER "tcp-0"
 #define CONTROL_OPERATOR_SOCKET CONTROL_OPERATOR_WORKER ".sock"
 
+#define CONTROL_DATA_DIR_DEFAULT "data"
+/* The installed service's directories. */
+#define CONTROL_DATA_DIR_SYSTEM "/var/lib/kvstore"
+#define CONTROL_RUNTIME_DIR_SYSTEM "/run/kvstore"
+
 struct kvctl;
+
+/*
+ * Puts the runtime directory of a data directory into `path`. NOT_FOUND: no
+ * node has run there. UNAVAILABLE: it is a copy, which has not run yet.
+ */
+enum status control_read_runtime(const char *directory,
+    char path[PATH_BYTES_MAX], struct error *err) MUST_CHECK;
 
 /* Puts the runtime directory of the node into `path`; UNAVAILABLE: none. */
 enum status control_find_runtime(const struct kvctl *kvctl,
@@ -39,6 +51,13 @@ control_data_directory(const struct kvctl *kvctl, const char *runtime);
  */
 enum status control_ask(const struct kvctl *kvctl, const char *request,
     json_t **answer, struct error *err) MUST_CHECK;
+
+/* Like control_ask(), for the node of any runtime directory. */
+enum status control_ask_at(const char *runtime, uint64_t timeout_ms,
+    const char *request, json_t **answer, struct error *err) MUST_CHECK;
+
+/* Returns the endpoint in a reply to `status`, borrowed; NULL if it has none. */
+const char *control_find_port(const json_t *status);
 
 /* UNAVAILABLE: says that no node answers there. */
 enum status control_no_node(const char *runtime, struct error *err);

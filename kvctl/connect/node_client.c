@@ -12,7 +12,9 @@
 #include "common/codec/secret_line.h"
 #include "common/client/failover.h"
 #include "common/client/moment.h"
+#include "common/client/shard_call.h"
 #include "kvctl/cli/arguments.h"
+#include "kvctl/connect/chosen_store.h"
 #include "kvctl/connect/client_config.h"
 #include "kvctl/connect/control.h"
 #include "kvctl/cli/field.h"
@@ -23,6 +25,7 @@
 
 #define PROBE_MS failure_timeout(SILENCE_OF_WORKER, 1000)
 #define PAUSE_MS 100
+#define SHARD_REPORT_FLAGS (FRAME_WITH_MAP | FRAME_CONSISTENCY_LOCAL)
 
 struct node_client {
 	const struct kvctl *kvctl;
@@ -30,45 +33,26 @@ struct node_client {
 	struct failover nodes;
 	struct buffer secret; /* with a NUL; empty: there is none */
 	struct buffer trimmed_secret;
-	bool is_told; /* which endpoint is meant */
+	bool is_local; /* the endpoint is the local node's own port */
+	bool is_default; /* no endpoint is given or found */
 	bool is_operator; /* it has tried to be */
 };
 
-/* Where the node listens for us, as its supervisor says. */
-static enum status
-find_endpoint(
-    const struct kvctl *kvctl, char out[ENDPOINT_BYTES_MAX], struct error *err)
+enum status
+node_client_find_endpoints(const struct kvctl *kvctl, struct error *err)
 {
-	json_t *answer;
-	json_t *listener;
-	size_t i;
+	json_t *status;
 
-	out[0] = '\0';
-	if (control_ask(kvctl, "status", &answer, err) != STATUS_OK)
+	if (chosen_store.endpoints != NULL)
+		return STATUS_OK;
+	if (control_ask(kvctl, "status", &status, err) != STATUS_OK)
 		return err->code;
-	json_array_foreach(json_object_get(answer, "listeners"), i, listener)
-	{
-		const char *role = field_text(listener, "role");
-
-		if (strcmp(role, "tcp") == 0 ||
-		    (strcmp(role, "socket") == 0 && out[0] == '\0'))
-			snprintf(out, ENDPOINT_BYTES_MAX, "%s",
-			    field_text(listener, "address"));
-	}
-	json_decref(answer);
-	return out[0] != '\0'
+	chosen_store_set_local_port(control_find_port(status));
+	json_decref(status);
+	return chosen_store.endpoints != NULL
 	    ? STATUS_OK
 	    : error_set(err, STATUS_UNAVAILABLE,
 		  "the node serves only HTTP: -tcp-addr is off");
-}
-
-/* Returns the part of an endpoint that does not depend on the host's name. */
-static const char *
-port_of(const char *endpoint)
-{
-	const char *port = strrchr(endpoint, ':');
-
-	return endpoint[0] == '/' || port == NULL ? endpoint : port;
 }
 
 enum port_owner
@@ -77,7 +61,9 @@ node_client_find_port_owner(const char *endpoint)
 	const struct client_options options = {.endpoint = endpoint,
 	    .connect_timeout_ms = PROBE_MS,
 	    .timeout_ms = PROBE_MS};
-	const struct frame_request info = {.opcode = FRAME_OPCODE_INFO};
+	/* An HTTP server, such as Prometheus, answers only a complete line. */
+	const struct frame_request ping = {
+	    .opcode = FRAME_OPCODE_PING, .value = slice_of_string("\n")};
 	struct frame_reply reply = {0};
 	struct client *client;
 	struct error ignored;
@@ -85,23 +71,26 @@ node_client_find_port_owner(const char *endpoint)
 
 	if (client_open(&options, &client, &ignored) != STATUS_OK)
 		return PORT_CLOSED;
-	is_node = client_call(client, &info, &reply, &ignored) == STATUS_OK ||
+	is_node = client_call(client, &ping, &reply, &ignored) == STATUS_OK ||
 	    reply.failure.text.size > 0;
 	client_close(client);
 	return is_node ? PORT_OF_NODE : PORT_OF_UNKNOWN;
 }
 
 bool
-node_client_find_local(const struct kvctl *kvctl, char out[ENDPOINT_BYTES_MAX])
+node_client_read_shard_report(
+    const struct client_options *options, struct shard_report *out)
 {
-	struct kvctl brief = *kvctl;
+	struct client *client;
 	struct error ignored;
+	enum status status;
 
-	brief.timeout_ms = PROBE_MS;
-	/* Scripts rely on the default, even beside another node's ./data. */
-	return find_endpoint(&brief, out, &ignored) == STATUS_OK &&
-	    strcmp(port_of(out), port_of(CLIENT_ENDPOINT_DEFAULT)) != 0 &&
-	    node_client_find_port_owner(CLIENT_ENDPOINT_DEFAULT) == PORT_CLOSED;
+	*out = (struct shard_report){0};
+	if (client_open(options, &client, &ignored) != STATUS_OK)
+		return false;
+	status = shard_call(client, SHARD_REPORT_FLAGS, out, &ignored);
+	client_close(client);
+	return status == STATUS_OK;
 }
 
 /* Like failover_call(), but adds a hint if no node is reachable. */
@@ -119,8 +108,8 @@ ask(struct node_client *node, const struct frame_request *request,
 		return error_wrap(err,
 		    "none of the %zu endpoints is reachable; last error",
 		    nodes->endpoint_count);
-	if (status == STATUS_UNAVAILABLE && !node->is_told &&
-	    node->kvctl->data_dir == NULL && !nodes->has_answered) {
+	if (status == STATUS_UNAVAILABLE && node->is_default &&
+	    !nodes->has_answered) {
 		struct error cause = *err;
 
 		error_set(err, status,
@@ -183,27 +172,22 @@ take_user(struct node_client *node, struct error *err)
 				  user);
 }
 
-/* Those that are given; of a node that is meant by its folder, its own. */
 static enum status
 take_endpoints(struct node_client *node, struct error *err)
 {
-	const char *text = client_config_text(&node->config, CLIENT_ENDPOINT);
-	char own[ENDPOINT_BYTES_MAX];
+	const char *text;
 
-	node->is_told = text != NULL && node->kvctl->data_dir == NULL;
-	if (node->kvctl->data_dir != NULL) {
-		if (find_endpoint(node->kvctl, own, err) != STATUS_OK)
-			return err->code;
-		text = own;
-	} else if (text == NULL && node_client_find_local(node->kvctl, own)) {
-		text = own;
-	}
-	if (text != NULL && strstr(text, "://") != NULL)
+	if (node_client_find_endpoints(node->kvctl, err) != STATUS_OK)
+		return err->code;
+	text = chosen_store.endpoints;
+	node->is_local = chosen_store.source == ENDPOINT_OF_LOCAL_NODE;
+	node->is_default = chosen_store.source == ENDPOINT_OF_DEFAULT;
+	if (strstr(text, "://") != NULL)
 		return error_set(err, STATUS_INVALID,
 		    "endpoint %.100s: use host:port without a scheme, with the "
 		    "port of the Redis and binary protocols (default 9090)",
 		    text);
-	if (text != NULL && text[strspn(text, ", ")] == '\0')
+	if (text[strspn(text, ", ")] == '\0')
 		return error_set(err, STATUS_INVALID,
 		    "the endpoint is empty; use HOST:PORT, or a "
 		    "comma-separated list");
@@ -219,7 +203,6 @@ set_options(struct node_client *node)
 
 	*options = (struct client_options){
 	    .connect_timeout_ms = CLIENT_CONNECT_TIMEOUT_MS_DEFAULT,
-	    .timeout_ms = node->kvctl->timeout_ms,
 	    .database = node->kvctl->database,
 	    .tls_authority = client_config_text(config, CLIENT_TLS_AUTHORITY),
 	    .tls_certificate =
@@ -243,8 +226,10 @@ set_options(struct node_client *node)
 	}
 }
 
+/* `timeout_ms` applies to the node's calls until it is changed. */
 static enum status
-connect_node(const struct kvctl *kvctl, bool *has_user, struct error *err)
+connect_node(const struct kvctl *kvctl, uint64_t timeout_ms, bool *has_user,
+    struct error *err)
 {
 	struct node_client *node;
 	struct frame_reply reply;
@@ -261,6 +246,7 @@ connect_node(const struct kvctl *kvctl, bool *has_user, struct error *err)
 		status = take_endpoints(node, err);
 	if (status == STATUS_OK) {
 		set_options(node);
+		node->nodes.options.timeout_ms = timeout_ms;
 		status = ask(node, NULL, &reply, err);
 	}
 	*has_user = buffer_size(&node->secret) > 0;
@@ -277,7 +263,8 @@ node_client_open(const struct kvctl *kvctl)
 	bool has_user = false;
 	struct error err;
 
-	if (connect_node(kvctl, &has_user, &err) == STATUS_OK)
+	if (connect_node(kvctl, kvctl->timeout_ms, &has_user, &err) ==
+	    STATUS_OK)
 		return EXIT_DONE;
 	if (err.code != STATUS_INVALID || has_user)
 		return kvctl_fail(&err);
@@ -291,12 +278,31 @@ node_client_probe(const struct kvctl *kvctl, struct error *err)
 	struct frame_reply reply;
 	bool has_user;
 
-	if (connect_node(kvctl, &has_user, err) == STATUS_OK &&
+	if (connect_node(kvctl, kvctl->timeout_ms, &has_user, err) ==
+		STATUS_OK &&
 	    node_client_call(*kvctl->node, &info, &reply, err) == STATUS_OK)
 		return STATUS_OK;
 	node_client_close(*kvctl->node);
 	*kvctl->node = NULL;
 	return err->code;
+}
+
+enum status
+node_client_ask_shard_report(const struct kvctl *kvctl, uint64_t timeout_ms,
+    struct shard_report *out, struct error *err)
+{
+	const struct frame_request request = {
+	    .opcode = FRAME_OPCODE_SHARD, .flags = SHARD_REPORT_FLAGS};
+	struct frame_reply reply;
+	enum status status;
+	bool has_user;
+
+	if (connect_node(kvctl, timeout_ms, &has_user, err) != STATUS_OK)
+		return err->code;
+	status = node_client_call(*kvctl->node, &request, &reply, err);
+	node_client_nodes(kvctl)->options.timeout_ms = kvctl->timeout_ms;
+	return status == STATUS_OK ? shard_report_decode(reply.bytes, out, err)
+				   : status;
 }
 
 enum status
@@ -351,7 +357,6 @@ node_client_create_other(const struct kvctl *kvctl, const char *endpoints)
 	struct node_client *node = mem_new(sizeof(*node));
 
 	node->kvctl = (*kvctl->node)->kvctl;
-	node->is_told = true;
 	failover_init(&node->nodes, endpoints);
 	node->nodes.is_bound = node->nodes.is_pinned = true;
 	node->nodes.options = (*kvctl->node)->nodes.options;
@@ -406,8 +411,7 @@ await_operator_socket(const struct kvctl *kvctl)
 /*
  * If authentication is required or the connection limit is reached, the node's
  * own system user can still connect, through a socket that workers keep for it.
- * Returns true if the request should be retried there. It must be the same node
- * as before.
+ * Returns true if the request should be retried there.
  */
 static bool
 become_operator(struct node_client *node)
@@ -415,16 +419,13 @@ become_operator(struct node_client *node)
 	const struct client_options *options = &node->nodes.options;
 	char **own = &node->nodes.endpoints[0];
 	char runtime[PATH_BYTES_MAX];
-	char endpoint[ENDPOINT_BYTES_MAX];
 	struct error err;
 
 	if (node->is_operator || options->secret != NULL ||
-	    options->tls_certificate != NULL || node->is_told)
+	    options->tls_certificate != NULL || !node->is_local)
 		return false;
 	node->is_operator = true;
-	if (find_endpoint(node->kvctl, endpoint, &err) != STATUS_OK ||
-	    control_find_runtime(node->kvctl, runtime, &err) != STATUS_OK ||
-	    strcmp(port_of(endpoint), port_of(*own)) != 0)
+	if (control_find_runtime(node->kvctl, runtime, &err) != STATUS_OK)
 		return false;
 	await_operator_socket(node->kvctl);
 	mem_free(*own);

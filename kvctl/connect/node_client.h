@@ -15,10 +15,12 @@
 #include "common/protocols/binary/frame_request.h"
 
 struct client;
+struct client_options;
 struct failover;
 struct node_client;
 struct frame_entry;
 struct frame_reply;
+struct shard_report;
 
 /*
  * Connects *kvctl->node, if it is not, until the verb ends. DONE, or why there
@@ -126,13 +128,20 @@ enum port_owner {
 /* Uses no TLS and sends no secret: the port may be another program's. */
 enum port_owner node_client_find_port_owner(const char *endpoint);
 
-#define ENDPOINT_BYTES_MAX 320
+/* Completes chosen_store.h with the local node's port, if it has no endpoint. */
+enum status node_client_find_endpoints(
+    const struct kvctl *kvctl, struct error *err) MUST_CHECK;
 
 /*
- * Returns true if no node serves at the default endpoint, and the node of
- * ./data or of the service runs on another port. `out` then has its address.
+ * Connects *kvctl->node, and gets the report with the map, within `timeout_ms`
+ * for each step. Prints nothing.
  */
-bool
-node_client_find_local(const struct kvctl *kvctl, char out[ENDPOINT_BYTES_MAX]);
+enum status
+node_client_ask_shard_report(const struct kvctl *kvctl, uint64_t timeout_ms,
+    struct shard_report *out, struct error *err) MUST_CHECK;
+
+/* Gets that report on a new connection. False: *out is zeroed. */
+bool node_client_read_shard_report(
+    const struct client_options *options, struct shard_report *out);
 
 #endif

@@ -1,6 +1,6 @@
 /*
  * remote_facts - gets the facts of common/protocols/status/node_facts.h from
- * the node that --endpoint names.
+ * the node at the chosen endpoint.
  *
  * Ownership  The caller releases the facts.
  */
@@ -8,12 +8,13 @@
 #define KVCTL_CONNECT_REMOTE_FACTS_H
 
 #include "kvctl/cli/kvctl.h"
+#include "kvctl/connect/chosen_store.h"
 
-/* A configured endpoint does not count, so health checks stay local. */
+/* store_rule.h decides this. */
 static inline bool
-remote_facts_are_wanted(const struct kvctl *kvctl)
+remote_facts_are_wanted(void)
 {
-	return arguments_has(kvctl->arguments, OPTION_ENDPOINT);
+	return chosen_store.is_remote;
 }
 
 /* Runs KV.STATUS. Returns DONE, or why not, after it has said so. */

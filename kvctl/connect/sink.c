@@ -18,6 +18,7 @@
 #include "common/os/sleep.h"
 #include "common/client/moment.h"
 #include "kvctl/cli/kvctl.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/control.h"
 #include "kvctl/cli/field.h"
 
@@ -201,14 +202,14 @@ check_cluster(const char *runtime, struct error *err)
 	if (path_exists(path))
 		return STATUS_OK;
 	path_join(path, runtime, "replicator-0.sock");
-	return error_set(err, STATUS_INVALID,
+	return error_set(err, STATUS_INVALID, "%s run %s",
 	    path_exists(path)
-		? "the node has its own data and runs standalone: run kvctl "
-		  "cluster found to make it a one-node cluster, then kvctl "
-		  "cluster add for each other node"
+		? "the node has its own data and runs standalone: to make it a "
+		  "one-node cluster, to which others can be added,"
 		: "the node is standalone: it was started without "
 		  "-replication-addr; to make it a cluster, restart it with "
-		  "that flag and run kvctl cluster found");
+		  "that flag and",
+	    ADVICE("cluster found"));
 }
 
 enum status

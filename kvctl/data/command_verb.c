@@ -5,6 +5,7 @@
 #include "common/base/mem.h"
 #include "common/base/word.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/data/command_call.h"
 #include "kvctl/migrate/target/key_range.h"
 #include "kvctl/shard/shard_link.h"
@@ -71,7 +72,8 @@ note_single_shard(const struct kvctl *kvctl)
 	if (shard_link_open_addressed(&link, kvctl, &ignored) == STATUS_OK &&
 	    link.info.table != NULL && !link.info.table->is_whole)
 		kvctl_note("the command has no keys, so it ran on one shard of "
-			   "several; kvctl shard status lists them");
+			   "several; %s lists them",
+		    ADVICE("shard status"));
 	shard_link_deinit(&link);
 }
 

@@ -11,6 +11,7 @@
 #include "common/engine/types/opaque.h"
 #include "common/engine/types/value_module.h"
 #include "kvctl/cli/arguments.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/data/data_verbs.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/connect/node_client.h"
@@ -43,8 +44,8 @@ data_take_condition(const struct kvctl *kvctl, struct frame_request *request)
 	    value_parse_count(sequence, &request->sequence, &err) == STATUS_OK)
 		return EXIT_DONE;
 	return kvctl_misuse(kvctl,
-	    "--if-sequence takes a number: the \"sequence\" from kvctl get KEY "
-	    "-o json");
+	    "--if-sequence takes a number: the \"sequence\" from %s",
+	    ADVICE("get KEY -o json"));
 }
 
 enum exit_code
@@ -163,8 +164,8 @@ prepare_put(const struct kvctl *kvctl, struct frame_request *request,
 	if (isatty(STDIN_FILENO))
 		fprintf(stderr,
 		    "kvctl: type the value of \"%s\", then press Ctrl-D (or "
-		    "pass it as an argument: kvctl put KEY VALUE)\n",
-		    kvctl->words[0]);
+		    "pass it as an argument: %s)\n",
+		    kvctl->words[0], ADVICE("put KEY VALUE"));
 	code = read_value(value);
 	if (code == EXIT_DONE && buffer_size(value) == 0 &&
 	    kvctl->word_count == 1 && strchr(kvctl->words[0], '=') != NULL)

@@ -16,6 +16,7 @@
 #include "kvctl/cli/arguments.h"
 #include "kvctl/data/data_verbs.h"
 #include "kvctl/data/document_verbs.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/cli/output.h"
 #include "kvctl/cli/progress.h"
@@ -387,9 +388,10 @@ delete_prefix(const struct kvctl *kvctl)
 		return kvctl_misuse(kvctl,
 		    "--prefix cannot be combined with keys or --if-sequence");
 	if (prefix.size == 0)
-		return kvctl_misuse(kvctl,
-		    "an empty prefix matches all keys; to delete them all, use "
-		    "redis-cli -p 9090 flushdb");
+		return kvctl_say(EXIT_MISUSED,
+		    "an empty prefix matches all keys; to delete them all, "
+		    "run: %s",
+		    ADVICE("command FLUSHDB"));
 	code = shard_selection_open(kvctl, false, &sweep.shards);
 	if (code == EXIT_DONE)
 		code = run_sweep(&sweep, prefix);

@@ -4,6 +4,7 @@
 #include "common/os/clock.h"
 #include "common/client/failover.h"
 #include "kvctl/cli/kvctl.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/control.h"
 #include "kvctl/migrate/target/import_mark.h"
 #include "storaged/inspect/data_folder.h"
@@ -90,8 +91,9 @@ unfinished_import_examine(const struct kvctl *kvctl, json_t *notes)
 	nodes.options.timeout_ms = TIMEOUT_MS;
 	if (import_mark_exists(&nodes, true))
 		json_array_append_new(notes,
-		    json_string("a kvctl import has not ended: " CONSEQUENCE
-				". If the store was restored from a backup, "
-				"run " REPAIR));
+		    json_sprintf("a kvctl import has not ended: " CONSEQUENCE
+				 ". If the store was restored from a backup, "
+				 "run %s",
+			ADVICE("import --finish")));
 	failover_deinit(&nodes);
 }

@@ -20,6 +20,7 @@
 #include "common/os/path.h"
 #include "common/os/process_rank.h"
 #include "kvctl/backup/backup_tracking.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/control.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"
@@ -285,7 +286,8 @@ look_at_backup_targets(struct doctor *doctor, const json_t *targets)
 	if (has_problem)
 		add(doctor->notes,
 		    "to retire a directory or bucket that gets no more "
-		    "backups, run: kvctl backup forget TARGET");
+		    "backups, run: %s",
+		    ADVICE("backup forget TARGET"));
 }
 
 /* Checks what a node also reports through its port. */
@@ -304,8 +306,8 @@ look_at_facts(struct doctor *doctor, json_t *facts)
 	if (trouble[0] != '\0')
 		add(doctor->faults, "writes: %s", trouble);
 	else if (!field_is(answer, "state", "ready"))
-		add(doctor->faults, "the node is %s: see kvctl status",
-		    field_text(answer, "state"));
+		add(doctor->faults, "the node is %s: see %s",
+		    field_text(answer, "state"), ADVICE("status"));
 	json_object_foreach(json_object_get(facts, "requests"), class, finding)
 	    add(doctor->faults, "%s: %s", class, json_string_value(finding));
 	json_array_extend(doctor->faults, json_object_get(answer, "warnings"));
@@ -313,10 +315,11 @@ look_at_facts(struct doctor *doctor, json_t *facts)
 	if (!field_is(answer, "quorum_warning", ""))
 		add(doctor->notes, "%s", field_text(answer, "quorum_warning"));
 	if (field_number(scrub, "damaged_tables") > 0)
-		add(doctor->faults, "%lld %s damaged: see kvctl status",
+		add(doctor->faults, "%lld %s damaged: see %s",
 		    field_number(scrub, "damaged_tables"),
 		    field_number(scrub, "damaged_tables") == 1 ? "table is"
-							       : "tables are");
+							       : "tables are",
+		    ADVICE("status"));
 	if (archive[0] != '\0')
 		add(doctor->faults, "archive: %s", archive);
 	look_at_backup_targets(
@@ -440,7 +443,7 @@ print_host(const struct doctor *doctor)
 static void
 print(const struct doctor *doctor, const struct kvctl *kvctl)
 {
-	bool is_local = !remote_facts_are_wanted(kvctl);
+	bool is_local = !remote_facts_are_wanted();
 	bool is_well = json_array_size(doctor->faults) == 0;
 
 	if (kvctl->is_json) {
@@ -513,7 +516,7 @@ kvctl_doctor(const struct kvctl *kvctl)
 	struct doctor doctor = {.faults = json_array(),
 	    .notes = json_array(),
 	    .processes = json_array()};
-	enum exit_code code = remote_facts_are_wanted(kvctl)
+	enum exit_code code = remote_facts_are_wanted()
 	    ? examine_remote(&doctor, kvctl)
 	    : examine_local(&doctor, kvctl);
 

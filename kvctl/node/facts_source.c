@@ -13,7 +13,7 @@ facts_source_ask_server(const struct kvctl *kvctl, json_t **out)
 	struct error err;
 	json_t *server;
 
-	if (!remote_facts_are_wanted(kvctl)) {
+	if (!remote_facts_are_wanted()) {
 		if (control_ask(kvctl, "status", &server, &err) != STATUS_OK)
 			return kvctl_fail(&err);
 		json_object_del(server, "ok");

@@ -2,6 +2,7 @@
 #include "common/ipc/index_status.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/remote_facts.h"
 #include "kvctl/node/facts_source.h"
 #include "common/protocols/status/node_facts.h"
@@ -40,13 +41,13 @@ kvctl_index_list(const struct kvctl *kvctl)
 
 	if (code != EXIT_DONE)
 		return code;
-	if (!remote_facts_are_wanted(kvctl))
+	if (!remote_facts_are_wanted())
 		node_facts_add_indexes(facts);
 	list = json_incref(json_object_get(facts, "indexes"));
 	json_decref(facts);
 	if (list == NULL)
-		return kvctl_say(
-		    EXIT_REFUSED, INDEX_STATUS_UNKNOWN "; see kvctl status");
+		return kvctl_say(EXIT_REFUSED, INDEX_STATUS_UNKNOWN "; see %s",
+		    ADVICE("status"));
 	is_ready = json_array_size(list) == 0 ||
 	    field_is(json_array_get(list, 0), "state", "ready");
 	if (kvctl->is_json)

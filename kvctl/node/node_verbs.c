@@ -307,7 +307,7 @@ print_status(const json_t *answer, const char *writes_text)
 enum exit_code
 kvctl_status(const struct kvctl *kvctl)
 {
-	bool is_local = !remote_facts_are_wanted(kvctl);
+	bool is_local = !remote_facts_are_wanted();
 	json_t *facts;
 	enum exit_code code = facts_source_ask_server(kvctl, &facts);
 	struct crash_record crash;

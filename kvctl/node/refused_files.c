@@ -1,6 +1,7 @@
 #include "kvctl/node/refused_files.h"
 
 #include "kvctl/cli/field.h"
+#include "kvctl/connect/advice.h"
 
 void
 refused_files_add_warnings(const json_t *status, json_t *warnings)
@@ -13,12 +14,15 @@ refused_files_add_warnings(const json_t *status, json_t *warnings)
 		if (field_is_true(file, "fault"))
 			json_array_append_new(warnings,
 			    json_sprintf("%s: %s is refused (%s); repair it "
-					 "before the server restarts%s",
+					 "before the server restarts%s%s",
 				field_text(file, "setting"),
 				field_text(file, "path"),
 				field_text(file, "reason"),
 				field_is_true(file, "needs_reload")
-				    ? ", then run kvctl reload"
+				    ? ", then run "
+				    : "",
+				field_is_true(file, "needs_reload")
+				    ? ADVICE("reload")
 				    : ""));
 	}
 }

@@ -22,6 +22,7 @@
 #include "common/protocols/access/user_options.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cli/privacy.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/cli/output.h"
 #include "kvctl/cli/secret_file.h"
@@ -246,8 +247,9 @@ refuse_existing(struct shard_change *spread, const struct shard_link *link,
 	buffer_deinit(&entry);
 	user_close(user);
 	return error_set(err, STATUS_INVALID,
-	    "user %.*s already exists; change it with kvctl user set",
-	    (int)change->name.size, (const char *)change->name.data);
+	    "user %.*s already exists; change it with %s",
+	    (int)change->name.size, (const char *)change->name.data,
+	    ADVICE("user set"));
 }
 
 /* Only a `nopass` that is set after the node's password admits other hosts. */
@@ -387,9 +389,10 @@ run_change(const struct kvctl *kvctl, bool is_new)
 	if (code == EXIT_DONE)
 		code = make_change(kvctl, &change);
 	if (code == EXIT_DONE && is_new && !has_password)
-		kvctl_note("%s has no password or token yet; create a "
-			   "token with kvctl token create %s",
-		    kvctl->words[0], kvctl->words[0]);
+		kvctl_note(
+		    "%s has no password or token yet; create a token with %s",
+		    kvctl->words[0],
+		    ADVICE("token create %s", kvctl->words[0]));
 	if (code == EXIT_DONE && (is_new || has_password))
 		note_access(kvctl);
 	buffer_forget(&change.rules);
@@ -634,10 +637,9 @@ kvctl_user_note(const struct kvctl *kvctl)
 	    node_client_call(*kvctl->node, &request, &reply, &err) ==
 		STATUS_OK &&
 	    !frame_reply_next_entry(&reply.list, &entry) && !reply.more)
-		kvctl_note(
-		    "no user exists yet: while auth.access is "
-		    "users, clients cannot log in until you run kvctl user "
-		    "add");
+		kvctl_note("no user exists yet: while auth.access is users, "
+			   "clients cannot log in until you run %s",
+		    ADVICE("user add"));
 }
 
 enum exit_code

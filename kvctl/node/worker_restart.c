@@ -11,6 +11,7 @@
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/control.h"
 
 #define NAME_BYTES_MAX 128
@@ -94,10 +95,9 @@ print_restart(const struct kvctl *kvctl, const json_t *before, json_t *now)
 	json_t *result = json_pack("{s:s}", "name", field_text(now, "name"));
 
 	if (json_object_get(now, "former") != NULL)
-		kvctl_shortfall(
-		    "the old process of %s still serves some connections; "
-		    "kvctl worker list -o json shows it until it has exited",
-		    field_text(now, "name"));
+		kvctl_shortfall("the old process of %s still serves some "
+				"connections; %s shows it until it has exited",
+		    field_text(now, "name"), ADVICE("worker list -o json"));
 	else if (json_object_get(now, "connections") != NULL)
 		json_object_set_new(result, "connections",
 		    json_pack("{s:I, s:I}", "passed",
@@ -136,12 +136,11 @@ restart(const struct kvctl *kvctl, const json_t *before, struct error *err)
 			break;
 		}
 		if (status == STATUS_BUSY)
-			status = !is_late
-			    ? STATUS_OK
-			    : error_set(err, STATUS_UNKNOWN,
-				  "%s is not ready yet, and its restart "
-				  "continues; see kvctl worker list",
-				  name);
+			status = !is_late ? STATUS_OK
+					  : error_set(err, STATUS_UNKNOWN,
+						"%s is not ready yet, and its "
+						"restart continues; see %s",
+						name, ADVICE("worker list"));
 		json_decref(now);
 		now = NULL;
 		sleep_ms(POLL_MS);

@@ -5,6 +5,7 @@
 
 #include "common/base/mem.h"
 #include "common/engine/shard/shard_instance.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/shard/shard_addresses.h"
 
@@ -287,8 +288,9 @@ deployment_open_joined(const struct kvctl *kvctl, struct deployment *out)
 		return kvctl_fail(&out->isolation);
 	if (addressed->info.table == NULL)
 		return kvctl_say(EXIT_REFUSED,
-		    "this store is not a shard: run kvctl shard init first, "
-		    "and then set shards.enabled on its nodes");
+		    "this store is not a shard: run %s first, and then set "
+		    "shards.enabled on its nodes",
+		    ADVICE("shard init"));
 	if (out->shards[0].number != 1)
 		return kvctl_say(EXIT_REFUSED,
 		    "this shard does not know shard 1: repeat the kvctl shard "
@@ -400,9 +402,8 @@ deployment_require_all(const struct deployment *deployment)
 
 		if (run.owner == NULL)
 			code = kvctl_say(EXIT_REFUSED,
-			    "no shard serves the slots %d-%d; see kvctl shard "
-			    "status",
-			    run.first, run.last);
+			    "no shard serves the slots %d-%d; see %s",
+			    run.first, run.last, ADVICE("shard status"));
 		slot = run.last + 1;
 	}
 	return code;

@@ -4,8 +4,9 @@
 #include "common/engine/shard/shard_instance.h"
 #include "common/client/client.h"
 #include "common/client/failover.h"
-#include "common/client/shard_call.h"
+#include "common/engine/shard/shard_report.h"
 #include "kvctl/cli/kvctl.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/control.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/connect/remote_facts.h"
@@ -13,22 +14,6 @@
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
 #include "common/protocols/status/node_facts.h"
-
-static bool
-read_report(const struct client_options *options, struct shard_report *out)
-{
-	struct client *client;
-	struct error ignored;
-	enum status status;
-
-	if (client_open(options, &client, &ignored) != STATUS_OK)
-		return false;
-	status = shard_call(client,
-	    FRAME_WITH_MAP | frame_consistency_flag(CONSISTENCY_LOCAL), out,
-	    &ignored);
-	client_close(client);
-	return status == STATUS_OK;
-}
 
 bool
 local_shard_read_report(
@@ -41,7 +26,7 @@ local_shard_read_report(
 
 	*out = (struct shard_report){0};
 	return control_find_operator_socket(kvctl, path) &&
-	    read_report(&options, out);
+	    node_client_read_shard_report(&options, out);
 }
 
 static void
@@ -65,17 +50,16 @@ explain_refusal(const struct shard_report *report, json_t *faults)
 	if (table == NULL && report->is_enabled)
 		error_set(&cause, STATUS_CONFLICT,
 		    "shards.enabled is set, but the store is not a shard, and "
-		    "serves no keys: run kvctl shard init, or see kvctl shard "
-		    "rejoin --help");
+		    "serves no keys: run %s, or see kvctl shard rejoin --help",
+		    ADVICE("shard init"));
 	else if (shard_fence_of(table) != FENCE_NONE)
 		shard_fence_explain(table, STATUS_CONFLICT, &cause);
 	else if (table != NULL && (!table->is_whole || report->is_enabled) &&
 	    report->instance_id != 0 &&
 	    !shard_instance_has_joined(table, report->instance_id))
 		error_set(&cause, STATUS_CONFLICT,
-		    "shard %u was restored or recovered, and waits for kvctl "
-		    "shard rejoin",
-		    table->shard);
+		    "shard %u was restored or recovered, and waits for %s",
+		    table->shard, ADVICE("shard rejoin"));
 	else
 		return false;
 	json_array_append_new(faults, json_string(cause.text));
@@ -91,13 +75,14 @@ local_shard_add_refusal(const struct kvctl *kvctl, json_t *warnings)
 	struct error ignored;
 	bool refuses;
 
-	if (!remote_facts_are_wanted(kvctl))
+	if (!remote_facts_are_wanted())
 		(void)local_shard_read_report(
 		    kvctl, NODE_FACTS_TIMEOUT_MS, &report);
 	/* The ping selects an endpoint that answers. */
 	else if (failover_call(node_client_nodes(kvctl), &ping, &pong,
 		     &ignored) == STATUS_OK)
-		(void)read_report(&node_client_nodes(kvctl)->options, &report);
+		(void)node_client_read_shard_report(
+		    &node_client_nodes(kvctl)->options, &report);
 	refuses = explain_refusal(&report, warnings);
 	shard_report_deinit(&report);
 	return refuses;
@@ -123,9 +108,9 @@ local_shard_examine(const struct kvctl *kvctl, json_t *faults, json_t *notes)
 			table->shard));
 	if (has_others)
 		json_array_append_new(notes,
-		    json_sprintf("this covers only a node of shard %u; kvctl "
-				 "shard status checks the deployment",
-			table->shard));
+		    json_sprintf("this covers only a node of shard %u; %s "
+				 "checks the deployment",
+			table->shard, ADVICE("shard status")));
 	shard_report_deinit(&report);
 }
 
@@ -158,7 +143,8 @@ local_shard_note_backup(const struct kvctl *kvctl)
 	if (table != NULL && !table->is_whole)
 		(void)kvctl_say(EXIT_DONE,
 		    "note: this covers only shard %u, which has %u of %d "
-		    "slots; kvctl shard backup covers all shards",
-		    table->shard, table->served_count, KEY_SLOTS);
+		    "slots; %s covers all shards",
+		    table->shard, table->served_count, KEY_SLOTS,
+		    ADVICE("shard backup"));
 	shard_report_deinit(&report);
 }

@@ -3,6 +3,7 @@
 
 #include "common/engine/shard/move_step.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/shard/move_report.h"
 #include "kvctl/shard/shard_writes.h"
 #include "kvctl/shard/slot_text.h"
@@ -12,8 +13,8 @@ fail_committed(const struct move_state *state)
 {
 	return kvctl_say(EXIT_REFUSED,
 	    "the move from shard %u to shard %u cannot be cancelled, because "
-	    "its handover has begun; kvctl shard move can move the slots back",
-	    state->source, state->target);
+	    "its handover has begun; %s can move the slots back",
+	    state->source, state->target, ADVICE("shard move"));
 }
 
 /* The step may race with RELEASE, and its reply may be lost. */
@@ -80,8 +81,8 @@ cancel_moves(
 	enum exit_code code = EXIT_DONE;
 
 	if (source != 0 && deployment_find(deployment, source) == NULL)
-		return kvctl_say(EXIT_REFUSED,
-		    "there is no shard %u; see kvctl shard status", source);
+		return kvctl_say(EXIT_REFUSED, "there is no shard %u; see %s",
+		    source, ADVICE("shard status"));
 	for (size_t i = 0; i < deployment->count; i++) {
 		struct shard_link *link = &deployment->shards[i];
 		enum exit_code result = source == 0 || source == link->number

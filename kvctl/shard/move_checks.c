@@ -3,6 +3,7 @@
 #include "common/engine/command/format_floor.h"
 #include "kvctl/cli/amount_text.h"
 #include "kvctl/cli/field.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/migrate/target/import_mark.h"
 #include "kvctl/shard/shard_addresses.h"
@@ -20,8 +21,8 @@ require_shard(const struct deployment *deployment, unsigned number)
 	const struct shard_link *link = deployment_find(deployment, number);
 
 	if (link == NULL)
-		return kvctl_say(EXIT_REFUSED,
-		    "there is no shard %u; see kvctl shard status", number);
+		return kvctl_say(EXIT_REFUSED, "there is no shard %u; see %s",
+		    number, ADVICE("shard status"));
 	return link->state == SHARD_UP ? EXIT_DONE
 				       : shard_link_fail(link, &link->failure);
 }
@@ -113,8 +114,8 @@ drop_equivalent_users(json_t *changes, const struct shard_settings settings[2],
 		(void)kvctl_say(EXIT_DONE,
 		    "warning: user %s has the same rules on shards %u and %u, "
 		    "but its passwords were set separately, and cannot be "
-		    "compared; kvctl shard sync makes them equal",
-		    name, source->number, target->number);
+		    "compared; %s makes them equal",
+		    name, source->number, target->number, ADVICE("shard sync"));
 		json_array_remove(changes, i - 1);
 	}
 }
@@ -143,10 +144,9 @@ check_settings(const struct shard_link *source, const struct shard_link *target)
 			    changes, settings, source, target);
 		if (json_array_size(changes) > 0)
 			code = kvctl_say(EXIT_REFUSED,
-			    "the %s of shards %u and %u differ; see kvctl "
-			    "shard sync --dry-run",
+			    "the %s of shards %u and %u differ; see %s",
 			    setting_kind_name(kinds[i]), source->number,
-			    target->number);
+			    target->number, ADVICE("shard sync --dry-run"));
 		json_decref(changes);
 	}
 	shard_settings_deinit(&settings[0]);
@@ -310,8 +310,8 @@ check_open_rate(const struct move_plan *plan, const struct planned_move *move)
 	if (plan->bytes_per_s != 0 && plan->bytes_per_s != move->bytes_per_s)
 		(void)kvctl_say(EXIT_DONE,
 		    "warning: the open move from shard %u keeps its rate; to "
-		    "change that, run kvctl shard cancel first",
-		    move->source);
+		    "change that, run %s first",
+		    move->source, ADVICE("shard cancel"));
 }
 
 enum exit_code

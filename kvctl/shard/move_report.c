@@ -4,6 +4,7 @@
 
 #include "kvctl/cli/amount_text.h"
 #include "kvctl/cli/field.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/shard/shard_figures.h"
 #include "kvctl/shard/shard_removal.h"
 #include "kvctl/shard/slot_text.h"
@@ -178,18 +179,17 @@ note_leaving(const struct shard_link *link, json_t *notes)
 		STATUS_OK)
 		return;
 	if (is_leaving && link->info.table->served_count > 0)
-		ADD(notes,
-		    "shard %u is leaving: kvctl shard remove %u drains it, and "
-		    "kvctl shard add keeps it",
-		    link->number, link->number);
+		ADD(notes, "shard %u is leaving: %s drains it, and %s keeps it",
+		    link->number, ADVICE("shard remove %u", link->number),
+		    ADVICE("shard add"));
 	else if (is_leaving)
 		ADD(notes,
 		    "shard %u is drained, and redirects its clients: stop its "
-		    "nodes, and run kvctl shard remove %u again",
-		    link->number, link->number);
+		    "nodes, and run %s again",
+		    link->number, ADVICE("shard remove %u", link->number));
 	else if (link->info.table->range_count == 0)
-		ADD(notes, "shard %u has no slots: see kvctl shard balance",
-		    link->number);
+		ADD(notes, "shard %u has no slots: see %s", link->number,
+		    ADVICE("shard balance"));
 }
 
 /* The time of a backup is in whole seconds. */

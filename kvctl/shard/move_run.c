@@ -8,6 +8,7 @@
 #include "common/engine/shard/move_step.h"
 #include "common/client/moment.h"
 #include "kvctl/cli/progress.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/shard/move_backlog.h"
 #include "kvctl/shard/move_meter.h"
 #include "kvctl/shard/move_stalls.h"
@@ -39,7 +40,8 @@ fail_unfinished(void)
 {
 	return kvctl_say(EXIT_OUTCOME_UNKNOWN,
 	    "a move that has begun continues by itself; run the same command "
-	    "again to finish the plan, or kvctl shard cancel");
+	    "again to finish the plan, or %s",
+	    ADVICE("shard cancel"));
 }
 
 static enum exit_code
@@ -252,9 +254,8 @@ check_new_owner(const struct run *run)
 	if (slot < 0)
 		return EXIT_DONE;
 	return kvctl_say(EXIT_REFUSED,
-	    "the move has ended, but slot %d is not on shard %u; see kvctl "
-	    "shard status",
-	    slot, run->move->target);
+	    "the move has ended, but slot %d is not on shard %u; see %s", slot,
+	    run->move->target, ADVICE("shard status"));
 }
 
 static void
@@ -263,11 +264,13 @@ warn_of_backlog(const struct run *run)
 	(void)kvctl_say(EXIT_DONE,
 	    "warning: clients write to these slots about as fast as the move "
 	    "copies them, or faster. The handover will pause the writes of "
-	    "shard %u repeatedly, and may fail; %s",
+	    "shard %u repeatedly, and may fail; %s%s",
 	    run->move->source,
 	    run->source->move.state.bytes_per_s > 0
-		? "run kvctl shard cancel, and repeat with a higher --rate"
-		: "move fewer slots at a time, or when there are fewer writes");
+		? "to repeat with a higher --rate, first run "
+		: "move fewer slots at a time, or when there are fewer writes",
+	    run->source->move.state.bytes_per_s > 0 ? ADVICE("shard cancel")
+						    : "");
 }
 
 static enum exit_code

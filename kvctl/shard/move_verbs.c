@@ -8,6 +8,7 @@
 #include "common/base/mem.h"
 #include "common/engine/shard/move_step.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/shard/byte_balance.h"
 #include "kvctl/shard/move_checks.h"
 #include "kvctl/shard/move_report.h"
@@ -78,8 +79,8 @@ require_owners(const struct job *job, const struct slot_set *slots)
 		if (job->plan.owners[slot] == 0 &&
 		    (slots == NULL || slot_set_has(slots, slot)))
 			return kvctl_say(EXIT_REFUSED,
-			    "no shard owns slot %d; see kvctl shard status",
-			    slot);
+			    "no shard owns slot %d; see %s", slot,
+			    ADVICE("shard status"));
 	return EXIT_DONE;
 }
 
@@ -194,9 +195,8 @@ move_slots(struct job *job)
 		return shard_link_fail(target, &target->failure);
 	if (!shard_set_has(&job->members, job->number))
 		return kvctl_say(EXIT_REFUSED,
-		    "shard %u is leaving; to keep it, run kvctl shard add with "
-		    "its address",
-		    job->number);
+		    "shard %u is leaving; to keep it, run %s with its address",
+		    job->number, ADVICE("shard add"));
 	move_plan_transfer(&job->plan, &job->slots, job->number);
 	move_plan_drop_unrelated(&job->plan, &job->slots);
 	return present_and_run(job);
@@ -342,8 +342,8 @@ check_removed(const struct job *job)
 
 	if (code != EXIT_DONE || shard_set_has(&removed, job->number))
 		return code;
-	return kvctl_say(EXIT_REFUSED,
-	    "there is no shard %u; see kvctl shard status", job->number);
+	return kvctl_say(EXIT_REFUSED, "there is no shard %u; see %s",
+	    job->number, ADVICE("shard status"));
 }
 
 /* `stopped` is NULL if no map has the shard. */
@@ -399,6 +399,7 @@ kvctl_shard_remove(const struct kvctl *kvctl)
 	if (job.number == 1)
 		return kvctl_say(EXIT_REFUSED,
 		    "shard 1 cannot be removed, because it has the databases "
-		    "other than 0; kvctl shard move can take its slots");
+		    "other than 0; %s can take its slots",
+		    ADVICE("shard move"));
 	return run_job(&job, remove_shard);
 }

@@ -5,6 +5,7 @@
 
 #include "common/os/sleep.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/shard/shard_addresses.h"
 #include "kvctl/shard/shard_figures.h"
 #include "kvctl/shard/shard_joining.h"
@@ -298,10 +299,11 @@ print_plan(const struct addition *addition, bool is_member, bool is_dry)
 		    number);
 	else
 		printf("%s %s shard %u, with the users, limits and functions "
-		       "of shard 1;\nit has no slots until kvctl shard balance "
-		       "or move\n",
+		       "of shard 1;\n"
+		       "it has no slots until %s or move\n",
 		    addition->kvctl->words[0],
-		    is_dry ? "would become" : "becomes", number);
+		    is_dry ? "would become" : "becomes", number,
+		    ADVICE("shard balance"));
 	fflush(stdout);
 }
 

@@ -12,6 +12,7 @@
 #include "common/engine/shard/shard_fence.h"
 #include "common/engine/shard/shard_instance.h"
 #include "common/client/failover.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/db/unfinished_import.h"
 #include "kvctl/shard/restored_slots.h"
@@ -252,15 +253,14 @@ check_old_address(const struct assembly *assembly, const char *address)
 	if (is_serving)
 		return kvctl_say(EXIT_REFUSED,
 		    "a node of the original deployment still answers at %s; "
-		    "stop all its nodes permanently, or run kvctl shard clone "
-		    "to keep both",
-		    address);
+		    "stop all its nodes permanently, or run %s to keep both",
+		    address, ADVICE("shard clone"));
 	if (status == STATUS_CONFLICT)
 		return kvctl_say(EXIT_REFUSED,
 		    "a node still answers at %s, an address of the original "
 		    "deployment, and kvctl cannot identify it (%s); stop it, "
-		    "or run kvctl shard clone to keep both",
-		    address, err.text);
+		    "or run %s to keep both",
+		    address, err.text, ADVICE("shard clone"));
 	return EXIT_DONE;
 }
 

@@ -32,7 +32,8 @@ shard_joining_check_members(const struct shard_link *link)
 		if (!node->is_up)
 			return kvctl_say(EXIT_REFUSED,
 			    "shard %u: node %s is down; start it, or remove it "
-			    "with kvctl cluster remove",
+			    "with kvctl cluster remove on a member of that "
+			    "shard",
 			    link->number, node->name);
 	}
 	return EXIT_DONE;

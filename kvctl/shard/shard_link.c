@@ -12,6 +12,7 @@
 #include "common/client/failover.h"
 #include "common/client/moment.h"
 #include "common/client/store_mark.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_reply.h"
@@ -92,8 +93,9 @@ set_state(struct shard_link *link)
 	else if (table == NULL && report->is_enabled)
 		error_set(&link->failure, STATUS_CONFLICT,
 		    "shards.enabled is set, but the store is not a shard, and "
-		    "serves no keys: run kvctl shard init, or, if the shard "
-		    "has lost its data, see kvctl shard rejoin --help");
+		    "serves no keys: run %s, or, if the shard has lost its "
+		    "data, see kvctl shard rejoin --help",
+		    ADVICE("shard init"));
 	else if (table != NULL &&
 	    !shard_instance_has_joined(table, report->instance_id) &&
 	    (report->is_enabled || !table->is_whole))

@@ -1,6 +1,7 @@
 #include "kvctl/shard/shard_problems.h"
 
 #include "kvctl/cli/field.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/shard/shard_settings.h"
 
 /* The number of differing entries that a sentence names. */
@@ -190,9 +191,10 @@ compare_settings(const struct shard_settings *source, unsigned source_number,
 		if (json_array_size(changes) > 0)
 			ADD(out,
 			    "the %s of shard %u differ from those of shard %u "
-			    "(%s): see kvctl shard sync --dry-run",
+			    "(%s): see %s",
 			    setting_kind_name(kind), number, source_number,
-			    (const char *)names.data);
+			    (const char *)names.data,
+			    ADVICE("shard sync --dry-run"));
 		buffer_deinit(&names);
 		json_decref(changes);
 	}

@@ -6,6 +6,7 @@
 #include "common/base/arithmetic.h"
 #include "common/engine/command/features.h"
 #include "common/engine/shard/shard_fence.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/shard/rejoin_moves.h"
 #include "kvctl/shard/rejoin_slots.h"
 #include "kvctl/shard/shard_addresses.h"
@@ -73,8 +74,8 @@ check_empty_store(const struct rejoin *rejoin)
 		    "this store has keys, but --empty needs an empty one");
 	if (shard_map_find(&rejoin->deployment.map, rejoin->number) == NULL)
 		return kvctl_say(EXIT_REFUSED,
-		    "the deployment has no shard %u; see kvctl shard status",
-		    rejoin->number);
+		    "the deployment has no shard %u; see %s", rejoin->number,
+		    ADVICE("shard status"));
 	return EXIT_DONE;
 }
 
@@ -256,12 +257,13 @@ check_only_shard(const struct rejoin *rejoin)
 	if (shard_fence_of(own->info.table) == FENCE_COPY)
 		return kvctl_say(EXIT_REFUSED,
 		    "this copy knows no other shard, but its original may have "
-		    "moved slots to one: run kvctl shard rejoin ADDRESS with "
-		    "the address of another shard, or, if there is none, add "
-		    "--yes");
+		    "moved slots to one: run %s with the address of another "
+		    "shard, or, if there is none, add --yes",
+		    ADVICE("shard rejoin ADDRESS"));
 	return kvctl_say(EXIT_DONE,
 	    "note: this store knows no other shard; if one was added after its "
-	    "backup, run kvctl shard rejoin ADDRESS with that shard's address");
+	    "backup, run %s with that shard's address",
+	    ADVICE("shard rejoin ADDRESS"));
 }
 
 /* Returns a generation above that of every other instance in any map. */

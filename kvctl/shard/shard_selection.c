@@ -4,6 +4,7 @@
 #include "common/engine/shard/slot.h"
 #include "common/client/failover.h"
 #include "kvctl/cli/arguments.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/shard/deployment.h"
 
@@ -48,9 +49,8 @@ select_named(const struct kvctl *kvctl, struct shard_selection *selection)
 		return code;
 	link = deployment_find(selection->deployment, (unsigned)number);
 	if (link == NULL || link->info.table == NULL)
-		return kvctl_say(EXIT_REFUSED,
-		    "there is no shard %u; see kvctl shard status",
-		    (unsigned)number);
+		return kvctl_say(EXIT_REFUSED, "there is no shard %u; see %s",
+		    (unsigned)number, ADVICE("shard status"));
 	/* Without shards.enabled, a restored copy serves its keys. */
 	if (link->state != SHARD_UP &&
 	    !(link->state == SHARD_WAITING && link->is_addressed &&

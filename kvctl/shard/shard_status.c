@@ -10,6 +10,7 @@
 #include "common/client/moment.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/shard/move_report.h"
 #include "kvctl/shard/move_stalls.h"
 #include "kvctl/shard/shard_problems.h"
@@ -325,5 +326,5 @@ shard_status_verify(const struct kvctl *kvctl, json_t *changes, unsigned number)
 	if (is_done)
 		return EXIT_DONE;
 	return kvctl_say(EXIT_OUTCOME_UNKNOWN,
-	    "the deployment has problems; see kvctl shard status");
+	    "the deployment has problems; see %s", ADVICE("shard status"));
 }

@@ -4,6 +4,7 @@
 
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/shard/deployment.h"
 
 /* The number of attempts while other clients change the settings. */
@@ -272,9 +273,8 @@ sync_deployment(const struct kvctl *kvctl, const struct deployment *deployment,
 		return kvctl_say(EXIT_REFUSED,
 		    "this store is not a shard; see kvctl shard init --help");
 	if (source == NULL)
-		return kvctl_say(EXIT_REFUSED,
-		    "there is no shard %llu; see kvctl shard status",
-		    (unsigned long long)number);
+		return kvctl_say(EXIT_REFUSED, "there is no shard %llu; see %s",
+		    (unsigned long long)number, ADVICE("shard status"));
 	if (addressed->state != SHARD_UP)
 		return shard_link_fail(addressed, &addressed->failure);
 	if (source->state != SHARD_UP)

@@ -9,12 +9,12 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
-#include "common/codec/integer.h"
 #include "common/log/log.h"
 #include "common/os/file.h"
 #include "common/os/owner.h"
 #include "common/os/random.h"
 #include "common/store/store_identity.h"
+#include "common/store/store_instance.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_lock.h"
 #include "common/store/store_mark.h"
@@ -284,47 +284,17 @@ data_directory_store_id(const struct data_directory *directory)
 	return directory->store_id_hex;
 }
 
-/* Sets *id to 0 if the file is missing or malformed. */
-static enum status
-read_instance_id(const char *path, uint64_t *id, struct error *err)
-{
-	struct buffer bytes = {0};
-	enum status status =
-	    file_read_whole(file_system_real(), path, 4096, &bytes, err);
-
-	*id = status == STATUS_OK && buffer_size(&bytes) == sizeof(*id)
-	    ? u64_load(buffer_slice(&bytes).data)
-	    : 0;
-	buffer_deinit(&bytes);
-	return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
-
-static enum status
-create_instance_id(const char *path, uint64_t *id, struct error *err)
-{
-	uint8_t bytes[sizeof(*id)] = {0};
-
-	while (u64_load(bytes) == 0)
-		random_fill(bytes, sizeof(bytes));
-	if (file_replace(file_system_real(), path,
-		slice_of(bytes, sizeof(bytes)), err) != STATUS_OK)
-		return err->code;
-	*id = u64_load(bytes);
-	return STATUS_OK;
-}
-
 uint64_t
 data_directory_instance_id(struct data_directory *directory)
 {
 	uint64_t *id = &directory->instance_id;
-	char path[PATH_BYTES_MAX];
+	const char *path = directory->path;
 	struct error err;
 
 	if (*id != 0)
 		return *id;
-	path_join(path, directory->path, STORE_INSTANCE_NAME);
-	if (read_instance_id(path, id, &err) != STATUS_OK ||
-	    (*id == 0 && create_instance_id(path, id, &err) != STATUS_OK))
+	if (store_instance_read(path, id, &err) != STATUS_OK ||
+	    (*id == 0 && store_instance_create(path, id, &err) != STATUS_OK))
 		log_event(LOG_WARN, "instance_id_missing",
 		    "reason=\"%s\" text=\"a single node cannot be a shard "
 		    "until a reload has stored its id\"",

@@ -14,7 +14,6 @@
 #include "common/os/path.h"
 
 /* 64 members with all that can be said of them take a quarter. */
-#define REPORT_BYTES_MAX (1u << 18)
 
 static bool
 is_fresh(const char *path, uint64_t now_ms)
@@ -82,11 +81,11 @@ cluster_view_read(const char *runtime_directory, uint64_t now_ms,
 	json_t *object;
 
 	*out = (struct cluster_view){.report = SLICE_EMPTY};
-	buffer_clear(report, REPORT_BYTES_MAX);
+	buffer_clear(report, CLUSTER_REPORT_BYTES_MAX);
 	path_join(path, runtime_directory, CLUSTER_REPORT_NAME);
 	if (!is_fresh(path, now_ms) ||
-	    file_read_whole(file_system_real(), path, REPORT_BYTES_MAX, report,
-		&ignored) != STATUS_OK)
+	    file_read_whole(file_system_real(), path, CLUSTER_REPORT_BYTES_MAX,
+		report, &ignored) != STATUS_OK)
 		return;
 	object = json_loadb((const char *)buffer_slice(report).data,
 	    buffer_size(report), 0, NULL);

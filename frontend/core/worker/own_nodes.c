@@ -17,7 +17,6 @@
 #include "common/engine/shard/shard_instance.h"
 #include "common/worker/settings.h"
 
-#define REPORT_BYTES_MAX (1u << 18)
 #define HOST_BYTES 256
 
 static const struct {
@@ -129,8 +128,8 @@ refresh_members(struct own_nodes *nodes)
 		file.st_mtim.tv_sec == nodes->seen.st_mtim.tv_sec &&
 		file.st_mtim.tv_nsec == nodes->seen.st_mtim.tv_nsec))
 		return;
-	if (file_read_whole(file_system_real(), path, REPORT_BYTES_MAX, &report,
-		&ignored) == STATUS_OK) {
+	if (file_read_whole(file_system_real(), path, CLUSTER_REPORT_BYTES_MAX,
+		&report, &ignored) == STATUS_OK) {
 		decode_report(nodes, buffer_slice(&report));
 		nodes->seen = file;
 	}

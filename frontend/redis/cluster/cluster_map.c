@@ -21,8 +21,6 @@
 /* How often a node that serves all slots checks for another leader. */
 #define LOOK_MS 100
 
-#define REPORT_BYTES_MAX (1u << 18)
-
 struct cluster_map *
 cluster_map_create(const struct front *front, enum config_key own_address,
     const char *address_key)
@@ -197,8 +195,8 @@ cluster_map_poll(struct cluster_map *map)
 		file.st_mtim.tv_sec == map->seen.st_mtim.tv_sec &&
 		file.st_mtim.tv_nsec == map->seen.st_mtim.tv_nsec))
 		return;
-	if (file_read_whole(file_system_real(), map->path, REPORT_BYTES_MAX,
-		&report, &ignored) == STATUS_OK) {
+	if (file_read_whole(file_system_real(), map->path,
+		CLUSTER_REPORT_BYTES_MAX, &report, &ignored) == STATUS_OK) {
 		cluster_map_take(map, buffer_slice(&report));
 		map->seen = file;
 	}

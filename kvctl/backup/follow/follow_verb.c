@@ -19,6 +19,7 @@
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/connect/control.h"
+#include "kvctl/connect/store_rule.h"
 #include "kvctl/backup/s3/s3_client.h"
 #include "storaged/backup/backup_folder.h"
 
@@ -65,7 +66,8 @@ query_node(struct follower *follower, struct error *err)
 	json_t *node;
 
 	brief.timeout_ms = NODE_TIMEOUT_MS;
-	if (control_ask(&brief, "status", &node, err) != STATUS_OK)
+	if (store_rule_confirm(&brief, err) != STATUS_OK ||
+	    control_ask(&brief, "status", &node, err) != STATUS_OK)
 		return err->code;
 	snprintf(follower->data_directory, BACKUP_FOLDER_BYTES_MAX, "%s",
 	    field_text(node, "data_dir"));

@@ -5,30 +5,22 @@
 #include "kvctl/cli/amount_text.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/cli/shell_word.h"
 #include "kvctl/cli/time_text.h"
 #include "kvctl/backup/restore/history.h"
 #include "kvctl/backup/restore/place_local.h"
 #include "kvctl/backup/restore/survey_read.h"
 
-#define SHELL_SAFE                                                       \
-	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789" \
-	"%+,-./:=@_"
-
 /* Prints a space, and the word as a shell needs it. */
 static void
 print_word(FILE *file, const char *word)
 {
-	if (word[0] != '\0' && word[strspn(word, SHELL_SAFE)] == '\0') {
-		fprintf(file, " %s", word);
-		return;
-	}
-	fputs(" '", file);
-	for (; *word != '\0'; word++)
-		if (*word == '\'')
-			fputs("'\\''", file);
-		else
-			fputc((unsigned char)*word < ' ' ? '?' : *word, file);
-	fputc('\'', file);
+	struct buffer text = {0};
+
+	shell_word_append(&text, word);
+	fprintf(
+	    file, " %.*s", (int)buffer_size(&text), (const char *)text.data);
+	buffer_deinit(&text);
 }
 
 static void

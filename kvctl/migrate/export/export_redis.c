@@ -304,7 +304,7 @@ export_redis_run(const struct kvctl *kvctl)
 	if (code == EXIT_DONE)
 		code = shard_selection_refuse(kvctl,
 		    "an export to a running Redis needs a single shard; export "
-		    "an RDB file instead, with kvctl export FILE.rdb");
+		    "an RDB file instead: replace the URL by FILE.rdb");
 	if (code == EXIT_DONE) {
 		export_note_skipped_indexes(kvctl, options.database);
 		/* It outlives a restore, and tracks the history by itself. */

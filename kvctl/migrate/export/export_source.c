@@ -3,6 +3,7 @@
 #include "common/base/text.h"
 #include "common/client/moment.h"
 #include "kvctl/cli/arguments.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/migrate/export/export_redis.h"
 #include "kvctl/migrate/export/export_writer.h"
@@ -197,9 +198,10 @@ write_snapshot(struct attempt *attempt, struct error *err)
 			if (item.kind == FRAME_EXPORT_FORBIDDEN &&
 			    item.database == 0 && source->shards->count > 1)
 				return error_set(err, STATUS_INVALID,
-				    "forbidden: %.*s; see kvctl shard sync",
+				    "forbidden: %.*s; see %s",
 				    TEXT_SHOWN(
-					item.value, ERROR_TEXT_BYTES_MAX));
+					item.value, ERROR_TEXT_BYTES_MAX),
+				    ADVICE("shard sync"));
 			if (item.kind == FRAME_EXPORT_FORBIDDEN)
 				record_forbidden(source, item.value);
 			if (export_writer_add(source->writer, &item, err) !=

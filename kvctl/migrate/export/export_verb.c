@@ -15,6 +15,7 @@
 #include "kvctl/cli/output.h"
 #include "kvctl/cli/privacy.h"
 #include "kvctl/cli/temporary_file.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/migrate/export/export_redis.h"
 #include "kvctl/migrate/export/export_source.h"
@@ -208,7 +209,8 @@ note_requirements(const struct export_writer *writer)
 			: "7.4 or later, for the deadlines of hash fields");
 	if (writer->has_indexes)
 		import_print("note: Redis and Valkey ignore the file's search "
-			     "indexes; kvctl export redis://HOST creates them");
+			     "indexes; %s creates them",
+		    ADVICE("export redis://HOST"));
 	if (writer->has_documents)
 		import_print(
 		    "note: the file needs the JSON module, for its documents");

@@ -9,6 +9,7 @@
 #include "common/base/arithmetic.h"
 #include "common/os/file.h"
 #include "kvctl/cli/temporary_file.h"
+#include "kvctl/connect/advice.h"
 
 #define COPY_BYTES (64u << 10)
 
@@ -29,8 +30,8 @@ import_input_open(
 		(void)close(fd);
 		return error_set(err, STATUS_INVALID,
 		    "%s is a directory, not a file; to import a backup, run "
-		    "kvctl db dump %s | kvctl import",
-		    path, path);
+		    "kvctl db dump %s | %s",
+		    path, path, ADVICE("import"));
 	}
 	*input = (struct import_input){.fd = fd,
 	    .is_file = S_ISREG(info.st_mode),

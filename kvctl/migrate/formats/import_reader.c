@@ -10,6 +10,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/encoding.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/migrate/formats/import_commands.h"
 #include "kvctl/migrate/formats/import_csv.h"
 #include "kvctl/migrate/formats/import_dump.h"
@@ -56,21 +57,21 @@ static const struct {
 	const char *magic;
 	size_t size;
 	const char *advice;
+	bool is_pipeline; /* the import's command completes the advice */
 } packed[] = {
-    {"\x1f\x8b", 2, "is compressed; use zcat FILE | kvctl import -"},
-    {"\x28\xb5\x2f\xfd", 4, "is compressed; use zstdcat FILE | kvctl import -"},
+    {"\x1f\x8b", 2, "is compressed; use zcat FILE | ", true},
+    {"\x28\xb5\x2f\xfd", 4, "is compressed; use zstdcat FILE | ", true},
     {"\xfd"
      "7zXZ",
-	5, "is compressed; use xzcat FILE | kvctl import -"},
+	5, "is compressed; use xzcat FILE | ", true},
     /* Valkey puts 7 bytes before the frames of the codec that they name. */
-    {"VCS\1\1", 5,
-	"is compressed; use tail -c +8 FILE | lz4cat | kvctl import -"},
-    {"VCS\1\2", 5,
-	"is compressed; use tail -c +8 FILE | zstdcat | kvctl import -"},
-    {"BZh", 3, "is compressed; use bzcat FILE | kvctl import -"},
+    {"VCS\1\1", 5, "is compressed; use tail -c +8 FILE | lz4cat | ", true},
+    {"VCS\1\2", 5, "is compressed; use tail -c +8 FILE | zstdcat | ", true},
+    {"BZh", 3, "is compressed; use bzcat FILE | ", true},
     {"PK\x03\x04", 4,
 	"is a spreadsheet or a ZIP archive: save the sheet as \"CSV UTF-8\", "
-	"or unpack it"},
+	"or unpack it",
+	false},
 };
 
 static const struct {
@@ -386,8 +387,9 @@ begin(struct import_reader *reader, struct error *err)
 	for (size_t i = 0; i < sizeof(packed) / sizeof(packed[0]); i++)
 		if (slice_starts_with(
 			bytes, slice_of(packed[i].magic, packed[i].size)))
-			return error_set(err, STATUS_INVALID, "the file %s",
-			    packed[i].advice);
+			return error_set(err, STATUS_INVALID, "the file %s%s",
+			    packed[i].advice,
+			    packed[i].is_pipeline ? ADVICE("import -") : "");
 	if (rdb_file_is(bytes)) {
 		reader->form = IMPORT_FORM_RDB;
 		reader->rdb =

@@ -6,6 +6,7 @@
 #include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/os/sleep.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/migrate/loader/import_documents.h"
 #include "kvctl/migrate/loader/import_run.h"
 #include "kvctl/migrate/target/deadline_pass.h"
@@ -106,8 +107,9 @@ check_stopped(
 		!slice_equal(
 		    buffer_slice(&marks->texts), buffer_slice(&later.texts))))
 		status = error_set(err, STATUS_CONFLICT,
-		    "an import is still writing to this store; end it with "
-		    "kvctl import URL --switch, or check --endpoint");
+		    "an import is still writing to this store; end it with %s, "
+		    "or check --endpoint",
+		    ADVICE("import URL --switch"));
 	marks_deinit(&later);
 	return status;
 }

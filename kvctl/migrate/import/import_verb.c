@@ -8,6 +8,7 @@
 
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cli/temporary_file.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/migrate/import/import_aof.h"
 #include "kvctl/migrate/import/import_finish.h"
@@ -400,7 +401,8 @@ import_file(struct import_options options)
 		return kvctl_refuse(&err);
 	if (isatty(input.fd))
 		import_print("type entries, such as SET a 1, then Ctrl-D (or "
-			     "give a file: kvctl import FILE)");
+			     "give a file: %s)",
+		    ADVICE("import FILE"));
 	options.input = &input;
 	code = examine_input(&options);
 	if (code == EXIT_DONE && options.goes_on && !input.is_file)

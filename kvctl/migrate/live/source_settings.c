@@ -8,6 +8,7 @@
 #include "common/base/text.h"
 #include "common/client/redis/redis_address.h"
 #include "common/client/redis/redis_client.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/migrate/live/setup_pass.h"
 
 #define EVENTS "notify-keyspace-events"
@@ -152,9 +153,8 @@ check_eviction(struct setup_pass *pass, struct error *err)
 		return STATUS_OK;
 	error_set(err, STATUS_INVALID,
 	    "the source evicts keys by %s above %" PRIu64
-	    " bytes, and the node must not during an import; run kvctl limit "
-	    "set after it",
-	    facts->eviction_policy, facts->used_bytes_max);
+	    " bytes, and the node must not during an import; run %s after it",
+	    facts->eviction_policy, facts->used_bytes_max, ADVICE("limit set"));
 	return add_loss(pass, POLICY, err);
 }
 

@@ -1,6 +1,7 @@
 #include "kvctl/migrate/loader/import_targets.h"
 
 #include "kvctl/cli/arguments.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/migrate/target/target_set.h"
 #include "kvctl/shard/deployment.h"
@@ -41,8 +42,8 @@ import_targets_find(const struct kvctl *kvctl, struct target_set *set)
 	if (code == EXIT_DONE && !deployment.is_sharded)
 		target_set_add_store(set, node_client_nodes(kvctl));
 	else if (code == EXIT_DONE && deployment.shards[0].number != 1)
-		code = kvctl_say(EXIT_REFUSED,
-		    "no shard knows shard 1; see kvctl shard status");
+		code = kvctl_say(EXIT_REFUSED, "no shard knows shard 1; see %s",
+		    ADVICE("shard status"));
 	else if (code == EXIT_DONE)
 		for (size_t i = deployment.count; i > 0; i--)
 			add_shard(set, &deployment.shards[i - 1]);

@@ -13,6 +13,7 @@
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
 #include "common/protocols/resp/resp_writer.h"
+#include "kvctl/connect/advice.h"
 
 /* The entries in flight. A single one may have more bytes. */
 #define PIPELINE_COUNT_MAX 16384u
@@ -85,9 +86,8 @@ check_eviction(struct node_writer *writer, struct error *err)
 	writer->has_eviction = true;
 	return error_set(err, STATUS_OVER_QUOTA,
 	    "database %d evicts keys at its size limit, so the import could "
-	    "lose keys; run kvctl limit set %d 0, import again, and then "
-	    "restore the limit",
-	    (int)number, (int)number);
+	    "lose keys; run %s, import again, and then restore the limit",
+	    (int)number, ADVICE("limit set %d 0", (int)number));
 }
 
 /* Adds the remedy to the refusal of a full database, and to a redirect. */
@@ -106,8 +106,9 @@ explain_failure(const struct node_writer *writer, struct error *err)
 	if (err->code != STATUS_OVER_QUOTA)
 		return err->code;
 	return error_wrap(err,
-	    "a target database is full; raise its size limit with "
-	    "kvctl limit set, and resume the import");
+	    "a target database is full; raise its size limit with %s, and "
+	    "resume the import",
+	    ADVICE("limit set"));
 }
 
 /* -- Entries -- */

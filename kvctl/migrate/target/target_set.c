@@ -7,6 +7,7 @@
 #include "common/base/limits.h"
 #include "common/engine/shard/shard_report.h"
 #include "common/engine/shard/slot_table.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/migrate/target/function_libraries.h"
 #include "common/client/redis/redis_client.h"
 #include "common/protocols/binary/frame_format.h"
@@ -200,8 +201,8 @@ compare_table(const struct import_target *target,
 	if (slot_table_has(table, SLOTS_EXPORTING))
 		return error_set(err, STATUS_INVALID,
 		    "shard %u is moving slots; run the import again after the "
-		    "move, or after kvctl shard cancel",
-		    shard);
+		    "move, or after %s",
+		    shard, ADVICE("shard cancel"));
 	return STATUS_OK;
 }
 

@@ -23,6 +23,7 @@
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/migrate/to_redis/redis_export_private.h"
 
 /* Events that are taken at a time, and the memory that their keys may have. */
@@ -174,8 +175,8 @@ refuse_circle(struct redis_export *export, struct error *err)
 			slice_starts_with(name, slice_of_string(endpoint))))
 			return error_set(err, STATUS_INVALID,
 			    "the node is still importing from %s; finish that "
-			    "with kvctl import --switch",
-			    endpoint);
+			    "with %s",
+			    endpoint, ADVICE("import --switch"));
 	}
 	return STATUS_OK;
 }
