@@ -65,7 +65,6 @@ report_failure(const struct index_import *import,
 	    "the search index %.*s of database %u is not imported: %s",
 	    TEXT_SHOWN(index->name, NAME_SHOWN_BYTES), index->database,
 	    err->text);
-	import_sanitize(text);
 	if (err->code == STATUS_CONFLICT && options->only_absent) {
 		kvctl_note("%s", text);
 	} else if (err->code == STATUS_CONFLICT ||

@@ -62,15 +62,6 @@ struct import {
 };
 
 void
-import_sanitize(char *text)
-{
-	for (uint8_t *at = (uint8_t *)text; *at != '\0'; at++)
-		if (*at < ' ' || *at == 0x7f ||
-		    (*at == 0xc2 && at[1] >= 0x80 && at[1] < 0xa0))
-			*at = '?';
-}
-
-void
 import_print(const char *format, ...)
 {
 	char text[PATH_BYTES_MAX + ERROR_TEXT_BYTES_MAX];
@@ -79,7 +70,9 @@ import_print(const char *format, ...)
 	va_start(arguments, format);
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
-	import_sanitize(text);
+	/* A key must not begin a line that looks like another message. */
+	for (char *at = text; (at = strpbrk(at, "\n\t")) != NULL;)
+		*at = '?';
 	(void)kvctl_say(EXIT_DONE, "%s", text);
 }
 

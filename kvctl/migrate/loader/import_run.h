@@ -95,9 +95,6 @@ import_reading(const struct import_options *options);
 /* Returns the file's name for a message. */
 const char *import_shown_path(const struct import_options *options);
 
-/* Replaces control characters, which could move the cursor of a terminal. */
-void import_sanitize(char *text);
-
 /* Prints a line to stderr, and escapes what a file or a server has put in. */
 void import_print(const char *format, ...) PRINTF_LIKE(1, 2);
 
