@@ -184,9 +184,7 @@ are_members_known(const struct shard_info *info)
 	for (size_t i = 0; i < info->node_count; i++) {
 		const struct shard_node *node = &info->nodes[i];
 
-		/* A member's first HELLO does not have its features yet. */
-		if (!node->is_up || !node->knows_shards ||
-		    !shard_node_is_described(node))
+		if (!node->is_up || !shard_node_is_described(node))
 			return false;
 	}
 	return has_leader(info);

@@ -62,8 +62,8 @@ describe_ports(const struct hello *hello, struct buffer *json)
 	json_member_text(json, "status_addr", hello->status_address);
 	json_member_text(json, "tcp_addr", hello->tcp_address);
 	json_member_text(json, "http_addr", hello->http_address);
-	if ((hello_features(hello) & FEATURE_SHARDS) != 0)
-		buffer_printf(json, ",\"knows_shards\":true");
+	/* The frontends of release 0.7.0 read this during a reload. */
+	buffer_printf(json, ",\"knows_shards\":true");
 	if (hello->has_shards_enabled)
 		buffer_printf(json, ",\"shards_enabled\":true");
 }

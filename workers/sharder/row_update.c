@@ -120,7 +120,6 @@ row_update_keep_addresses(
 				continue;
 			memcpy(node->addresses, old->addresses,
 			    sizeof(node->addresses));
-			node->knows_shards = old->knows_shards;
 			node->is_enabled = old->is_enabled;
 		}
 	}

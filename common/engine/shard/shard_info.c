@@ -12,7 +12,7 @@
 
 #define NODE_IS_UP 0x01u
 #define NODE_IS_LEADER 0x02u
-#define NODE_KNOWS_SHARDS 0x04u
+#define NODE_KNOWS_SHARDS 0x04u /* always set: kvctl 0.7.0 requires it */
 #define NODE_IS_ENABLED 0x08u
 
 void
@@ -118,8 +118,7 @@ encode_node(const struct shard_node *node, struct buffer *out)
 {
 	buffer_append_byte(out,
 	    (node->is_up ? NODE_IS_UP : 0) |
-		(node->is_leader ? NODE_IS_LEADER : 0) |
-		(node->knows_shards ? NODE_KNOWS_SHARDS : 0) |
+		(node->is_leader ? NODE_IS_LEADER : 0) | NODE_KNOWS_SHARDS |
 		(node->is_enabled ? NODE_IS_ENABLED : 0));
 	varint_sized_append(out, slice_of_string(node->id));
 	varint_sized_append(out, slice_of_string(node->name));
@@ -177,7 +176,6 @@ take_node(struct slice *input, struct shard_node *node)
 		return false;
 	node->is_up = (flags & NODE_IS_UP) != 0;
 	node->is_leader = (flags & NODE_IS_LEADER) != 0;
-	node->knows_shards = (flags & NODE_KNOWS_SHARDS) != 0;
 	node->is_enabled = (flags & NODE_IS_ENABLED) != 0;
 	for (size_t port = 0; port < SHARD_PORT_COUNT; port++)
 		if (!take_text(

@@ -53,7 +53,6 @@ struct shard_node {
 	char name[SHARD_NODE_NAME_BYTES];
 	bool is_up;
 	bool is_leader;
-	bool knows_shards; /* its release has the format feature SHARDS */
 	bool is_enabled; /* it has shards.enabled */
 	/* "host:port", or empty if the node does not have the port. */
 	char addresses[SHARD_PORT_COUNT][SHARD_ADDRESS_BYTES];

@@ -82,7 +82,6 @@ decode_member(
 	node->is_leader = field_text(report, "leader")[0] != '\0' &&
 	    strcmp(field_text(member, "name"), field_text(report, "leader")) ==
 		0;
-	node->knows_shards = field_is_true(member, "knows_shards");
 	node->is_enabled = field_is_true(member, "shards_enabled");
 	for (size_t port = 0; port < SHARD_PORT_COUNT; port++)
 		copy_text(node->addresses[port], SHARD_ADDRESS_BYTES,
@@ -166,7 +165,7 @@ describe_self(const struct settings *settings, int fd, struct shard_node *node)
 {
 	char own_host[HOST_BYTES] = "";
 
-	node->is_up = node->knows_shards = true;
+	node->is_up = true;
 	node->is_enabled = settings_is(settings, CONFIG_SHARDS_ENABLED, "yes");
 	for (size_t i = 0; i < SHARD_PORT_COUNT; i++) {
 		const char *address =
