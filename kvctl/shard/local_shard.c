@@ -125,8 +125,7 @@ local_shard_note_faults(const struct kvctl *kvctl)
 	local_shard_examine(kvctl, faults, notes);
 	json_array_foreach(faults, i, fault)
 	{
-		(void)kvctl_say(
-		    EXIT_DONE, "note: %s", json_string_value(fault));
+		kvctl_note("%s", json_string_value(fault));
 	}
 	json_decref(faults);
 	json_decref(notes);
@@ -141,9 +140,8 @@ local_shard_note_backup(const struct kvctl *kvctl)
 	(void)local_shard_read_report(kvctl, LOCAL_SHARD_TIMEOUT_MS, &report);
 	table = report.info.table;
 	if (table != NULL && !table->is_whole)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: this covers only shard %u, which has %u of %d "
-		    "slots; %s covers all shards",
+		kvctl_note("this covers only shard %u, which has %u of %d "
+			   "slots; %s covers all shards",
 		    table->shard, table->served_count, KEY_SLOTS,
 		    ADVICE("shard backup"));
 	shard_report_deinit(&report);

@@ -35,9 +35,8 @@ measure_source(struct move_sizes *sizes, const struct shard_link *source)
 
 	if (move_sizes_measure(sizes, source, &err) == STATUS_OK)
 		return;
-	(void)kvctl_say(EXIT_DONE,
-	    "warning: the plan assumes that the slots of shard %u have equal "
-	    "sizes: %s",
+	kvctl_warn("the plan assumes that the slots of shard %u have equal "
+		   "sizes: %s",
 	    source->number, err.text);
 	move_sizes_assume_equal(sizes, source);
 }
@@ -93,9 +92,8 @@ check_connection(
 		    "whose kvctl shard add was interrupted",
 		    source->number, target->number);
 	if (row->problem != SHARD_REACHED)
-		(void)kvctl_say(EXIT_DONE,
-		    "warning: shard %u cannot reach shard %u: %s",
-		    source->number, target->number, row->problem_text);
+		kvctl_warn("shard %u cannot reach shard %u: %s", source->number,
+		    target->number, row->problem_text);
 	return EXIT_DONE;
 }
 
@@ -111,8 +109,8 @@ drop_equivalent_users(json_t *changes, const struct shard_settings settings[2],
 		if (!shard_settings_may_have_same_user(
 			&settings[0], &settings[1], name))
 			continue;
-		(void)kvctl_say(EXIT_DONE,
-		    "warning: user %s has the same rules on shards %u and %u, "
+		kvctl_warn(
+		    "user %s has the same rules on shards %u and %u, "
 		    "but its passwords were set separately, and cannot be "
 		    "compared; %s makes them equal",
 		    name, source->number, target->number, ADVICE("shard sync"));
@@ -226,11 +224,13 @@ check_client_ports(const struct kvctl *kvctl, const struct shard_link *source,
 
 	if (shard_addresses_check_redirects(source, target, &err) == STATUS_OK)
 		return EXIT_DONE;
-	if (arguments_has(kvctl->arguments, OPTION_FORCE))
-		return kvctl_say(EXIT_DONE, "warning: %s", err.text);
-	return kvctl_say(EXIT_REFUSED,
-	    "%s; correct that, or add --force if no client uses this port",
-	    err.text);
+	if (!arguments_has(kvctl->arguments, OPTION_FORCE))
+		return kvctl_say(EXIT_REFUSED,
+		    "%s; correct that, or add --force if no client uses this "
+		    "port",
+		    err.text);
+	kvctl_warn("%s", err.text);
+	return EXIT_DONE;
 }
 
 /* An import's mark is valid only for the slots with which it began. */
@@ -304,14 +304,15 @@ check_room(const struct kvctl *kvctl, const struct shard_link *target,
 	    target->number, needed, room);
 }
 
-static void
+static enum exit_code
 check_open_rate(const struct move_plan *plan, const struct planned_move *move)
 {
-	if (plan->bytes_per_s != 0 && plan->bytes_per_s != move->bytes_per_s)
-		(void)kvctl_say(EXIT_DONE,
-		    "warning: the open move from shard %u keeps its rate; to "
-		    "change that, run %s first",
-		    move->source, ADVICE("shard cancel"));
+	if (plan->bytes_per_s == 0 || plan->bytes_per_s == move->bytes_per_s)
+		return EXIT_DONE;
+	return kvctl_say(EXIT_REFUSED,
+	    "the rate of the open move from shard %u cannot be changed; run "
+	    "%s first, or omit --rate to let it continue",
+	    move->source, ADVICE("shard cancel"));
 }
 
 enum exit_code
@@ -322,7 +323,7 @@ move_checks_run(const struct kvctl *kvctl, const struct deployment *deployment,
 
 	for (size_t i = 0; code == EXIT_DONE && i < plan->count; i++)
 		if (plan->moves[i].is_open)
-			check_open_rate(plan, &plan->moves[i]);
+			code = check_open_rate(plan, &plan->moves[i]);
 		else
 			code = check_move(kvctl, deployment, &plan->moves[i]);
 	for (size_t i = 0; code == EXIT_DONE && i < deployment->count; i++)

@@ -73,9 +73,8 @@ warn_of_separation(struct run *run)
 		return;
 	run->problem = row->problem;
 	if (row->problem != SHARD_REACHED)
-		(void)kvctl_say(EXIT_DONE,
-		    "warning: the move waits until shard %u reaches shard %u: "
-		    "%s",
+		kvctl_warn("the move waits until shard %u reaches shard %u: "
+			   "%s",
 		    run->move->source, run->move->target, row->problem_text);
 }
 
@@ -93,8 +92,7 @@ warn_of_stall(
 		    link->number, stall.cause);
 	} else if (moment_ms() >= *next_ms) {
 		*next_ms = moment_ms() + WARNING_INTERVAL_MS;
-		(void)kvctl_say(EXIT_DONE, "warning: " MOVE_STALL_FORMAT,
-		    link->number, stall.cause);
+		kvctl_warn(MOVE_STALL_FORMAT, link->number, stall.cause);
 	}
 	return EXIT_DONE;
 }
@@ -261,8 +259,8 @@ check_new_owner(const struct run *run)
 static void
 warn_of_backlog(const struct run *run)
 {
-	(void)kvctl_say(EXIT_DONE,
-	    "warning: clients write to these slots about as fast as the move "
+	kvctl_warn(
+	    "clients write to these slots about as fast as the move "
 	    "copies them, or faster. The handover will pause the writes of "
 	    "shard %u repeatedly, and may fail; %s%s",
 	    run->move->source,

@@ -76,8 +76,7 @@ rejoin_moves_end(struct deployment *deployment, unsigned number)
 			continue;
 		if (end_move(deployment, link, &err) != STATUS_OK)
 			return shard_link_fail(link, &err);
-		(void)kvctl_say(EXIT_DONE,
-		    "note: the move from shard %u to shard %u was ended",
+		kvctl_note("the move from shard %u to shard %u was ended",
 		    state->source, state->target);
 	}
 	return rejoin_moves_read(deployment);
@@ -113,8 +112,8 @@ rejoin_moves_forget_lost(
 		if (link != own && link->state != SHARD_DOWN &&
 		    forget_lost_move(link, buffer_slice(&key),
 			own->report.table_sequence, &err) != STATUS_OK)
-			(void)kvctl_say(EXIT_DONE,
-			    "note: shard %u may cancel moves from shard %u "
+			kvctl_shortfall(
+			    "shard %u may cancel moves from shard %u "
 			    "until rejoin has run again (%s)",
 			    link->number, own->number, err.text);
 	}

@@ -167,46 +167,52 @@ decide_slot(const struct decision *decision, int slot)
 	return range;
 }
 
-/* Returns true if --claim has left the slot to a shard with a later copy. */
-static bool
-is_left(
-    const struct decision *decision, const struct slot_table *table, int slot)
-{
-	const struct slot_range *range = find_range(table, slot);
-	struct slot_history history = find_history(decision, slot);
-
-	return !slot_table_serves(table, slot) && !history.is_served &&
-	    !history.is_imported &&
-	    history.stored_epoch > (range != NULL ? range->epoch : 0);
-}
-
+/* Reports the slots that --claim leaves without an owner. */
 static void
-print_notes(const struct decision *decision, const struct slot_table *table)
+report_unclaimed(
+    const struct decision *decision, const struct slot_table *table)
 {
-	unsigned yielded_count = 0;
+	unsigned purging_count = 0;
 	unsigned left_count = 0;
 
 	for (int slot = 0; slot < KEY_SLOTS; slot++) {
-		yielded_count += slot_table_serves(decision->old, slot) &&
-		    !slot_table_serves(table, slot);
-		left_count +=
-		    decision->claims && is_left(decision, table, slot);
+		const struct slot_range *range = find_range(table, slot);
+		struct slot_history history = find_history(decision, slot);
+
+		if (slot_table_serves(table, slot) || history.is_served ||
+		    history.is_imported || history.is_released ||
+		    (history.served_epoch > 0 &&
+			history.served_epoch == history.epoch))
+			continue;
+		if (history.stored_epoch > (range != NULL ? range->epoch : 0))
+			left_count++;
+		else if (range != NULL && range->state == SLOTS_PURGING)
+			purging_count++;
 	}
 	if (left_count > 0)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: shard %u does not claim %u slots, because another "
-		    "shard has newer keys for them; run rejoin there",
+		kvctl_shortfall(
+		    "shard %u does not claim %u slots, because another shard "
+		    "has newer keys for them; run rejoin --claim there",
 		    table->shard, left_count);
-	if (yielded_count > 0)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: shard %u yields %u slots, whose owner has changed "
-		    "since its backup",
-		    table->shard, yielded_count);
-	if (decision->claims && slot_table_has(table, SLOTS_PURGING))
-		(void)kvctl_say(EXIT_DONE,
-		    "note: shard %u is deleting the keys of some slots; if "
-		    "those have no owner, claim them afterwards",
-		    table->shard);
+	if (purging_count > 0)
+		kvctl_shortfall(
+		    "shard %u is still deleting its keys of %u slots that have "
+		    "no owner; claim them afterwards",
+		    table->shard, purging_count);
+}
+
+static void
+note_yielded(const struct decision *decision, const struct slot_table *table)
+{
+	unsigned count = 0;
+
+	for (int slot = 0; slot < KEY_SLOTS; slot++)
+		count += slot_table_serves(decision->old, slot) &&
+		    !slot_table_serves(table, slot);
+	if (count > 0)
+		kvctl_note("shard %u yields %u slots, whose owner has changed "
+			   "since its backup",
+		    table->shard, count);
 }
 
 bool
@@ -268,7 +274,9 @@ rejoin_slots_decide(const struct deployment *deployment,
 	}
 	if (run.epoch > 0)
 		slot_table_set(table, &run);
-	print_notes(&decision, table);
+	note_yielded(&decision, table);
+	if (claims)
+		report_unclaimed(&decision, table);
 	return table;
 }
 

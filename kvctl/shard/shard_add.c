@@ -174,11 +174,12 @@ check_cross_slot(const struct kvctl *kvctl, const struct shard_link *first)
 			    "kvstore_cross_slot_total names the commands. To "
 			    "continue anyway, add --force");
 	}
-	return kvctl_say(EXIT_DONE,
-	    "warning: %llu commands since the start of the nodes had keys in "
+	kvctl_warn(
+	    "%llu commands since the start of the nodes had keys in "
 	    "several slots (kvstore_cross_slot_total); such commands fail once "
 	    "slots have moved",
 	    (unsigned long long)before);
+	return EXIT_DONE;
 }
 
 static enum exit_code
@@ -280,7 +281,7 @@ write_shard(struct addition *addition, json_t *changes)
 		    shard_write_row(link, row, &err) != STATUS_OK)
 			return fail_unfinished(link, &err);
 	}
-	shard_joining_warn_of_separation(deployment->shards, deployment->count);
+	shard_joining_await_contact(deployment->shards, deployment->count);
 	return EXIT_DONE;
 }
 

@@ -14,6 +14,10 @@
 #include "kvctl/connect/node_client.h"
 
 #define DIAL_TIMEOUT_MS failure_timeout(SILENCE_OF_SHARD, 3000)
+#define UNUSABLE_FORMAT                                                       \
+	"shard %u: node %s advertises %s, which other hosts cannot use: "     \
+	"listen on another address or set shards.announce; if it listens on " \
+	"all addresses, give kvctl one that other hosts can use"
 
 static bool
 list_has(const struct buffer *list, struct slice address)
@@ -255,20 +259,14 @@ check_node(const struct shard_link *link, const struct kvctl *kvctl,
 
 		if (address[0] == '\0' || is_usable(address, is_remote))
 			continue;
-		(void)kvctl_say(EXIT_DONE,
-		    "%sshard %u: node %s advertises %s, which other hosts "
-		    "cannot use: listen on another address or set "
-		    "shards.announce; if it listens on all addresses, give "
-		    "kvctl one that other hosts can use",
-		    port == SHARD_PORT_TCP ? "" : "warning: ", link->number,
-		    node->name, address);
 		if (port == SHARD_PORT_TCP)
-			return EXIT_REFUSED;
+			return kvctl_say(EXIT_REFUSED, UNUSABLE_FORMAT,
+			    link->number, node->name, address);
+		kvctl_warn(UNUSABLE_FORMAT, link->number, node->name, address);
 	}
 	if (node->addresses[SHARD_PORT_CLUSTER][0] == '\0')
-		(void)kvctl_say(EXIT_DONE,
-		    "warning: shard %u: node %s has no tcp.cluster_addr, so "
-		    "Redis Cluster clients cannot reach it",
+		kvctl_warn("shard %u: node %s has no tcp.cluster_addr, so "
+			   "Redis Cluster clients cannot reach it",
 		    link->number, node->name);
 	return check_destination(
 	    link, kvctl, node->addresses[SHARD_PORT_TCP], true);
@@ -286,8 +284,8 @@ shard_addresses_check(
 		    "on other hosts",
 		    link->number);
 	if (link->has_sentinel)
-		(void)kvctl_say(EXIT_DONE,
-		    "warning: shard %u has a Sentinel port, but clients in "
+		kvctl_warn(
+		    "shard %u has a Sentinel port, but clients in "
 		    "Sentinel mode reach only one shard; for database 0 they "
 		    "need Redis Cluster mode",
 		    link->number);

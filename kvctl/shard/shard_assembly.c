@@ -462,19 +462,21 @@ check_logins(struct assembly *assembly)
 {
 	struct deployment *stores = &assembly->stores;
 
-	shard_joining_warn_of_separation(stores->shards, stores->count);
+	shard_joining_await_contact(stores->shards, stores->count);
 	FOR_EACH_STORE(link, assembly)
 		for (size_t i = 0; i < link->report.map.count; i++) {
-			enum shard_problem problem =
-			    link->report.map.shards[i].problem;
+			const struct shard_info *row =
+			    &link->report.map.shards[i];
+			enum shard_problem problem = row->problem;
 
 			if (problem != SHARD_LOGIN_REFUSED &&
 			    problem != SHARD_TLS_FAILED)
 				continue;
 			return kvctl_say(EXIT_OUTCOME_UNKNOWN,
-			    "the shards serve their keys, but cannot log in to "
-			    "each other: restart their nodes with %s, and run "
-			    "the same command again",
+			    "the shards serve their keys, but shard %u cannot "
+			    "reach shard %u (%s): restart their nodes with %s, "
+			    "and run the same command again",
+			    link->number, row->table->shard, row->problem_text,
 			    problem == SHARD_TLS_FAILED
 				? "certificates that shards.tls_authority "
 				  "trusts"
@@ -499,9 +501,8 @@ assemble(const struct kvctl *kvctl, bool is_clone)
 			is_finished &= has_joined(link);
 	}
 	if (code == EXIT_DONE && is_finished)
-		(void)kvctl_say(EXIT_DONE,
-		    "note: all these shards serve already; nothing was "
-		    "changed");
+		kvctl_note("all these shards serve already; nothing was "
+			   "changed");
 	else if (code == EXIT_DONE)
 		code = decide_map(&assembly);
 	/* --yes also gives up lost slots, so those are reported first. */

@@ -241,9 +241,8 @@ change_deployment(
 
 	if (deployment->isolation.code != STATUS_OK &&
 	    addressed->state != SHARD_DOWN) {
-		(void)kvctl_say(EXIT_DONE,
-		    "note: the change concerns only this copy of shard %u, "
-		    "%s",
+		kvctl_note("the change concerns only this copy of shard %u, "
+			   "%s",
 		    addressed->number,
 		    addressed->state == SHARD_UP
 			? "which does not have shards.enabled"

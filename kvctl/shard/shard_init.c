@@ -334,7 +334,7 @@ kvctl_shard_init(const struct kvctl *kvctl)
 	plan.links = mem_new_array(plan.count, sizeof(*plan.links));
 	code = run_plan(&plan, changes);
 	if (code == EXIT_DONE) {
-		shard_joining_warn_of_separation(plan.links, plan.count);
+		shard_joining_await_contact(plan.links, plan.count);
 		code = shard_status_verify(kvctl, changes, 0);
 	}
 	for (size_t i = 0; i < plan.count; i++)

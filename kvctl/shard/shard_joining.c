@@ -72,17 +72,23 @@ shard_joining_mark_row(struct shard_info *row)
 	    row, SHARD_NOT_JOINED, clock_wall_ms(&clock_system), NOT_CONTACTED);
 }
 
+bool
+shard_joining_is_marked(const struct shard_info *row)
+{
+	return strcmp(row->problem_text, NOT_CONTACTED) == 0;
+}
+
 static bool
 has_tried_all(const struct shard_map *map)
 {
 	for (size_t i = 0; i < map->count; i++)
-		if (strcmp(map->shards[i].problem_text, NOT_CONTACTED) == 0)
+		if (shard_joining_is_marked(&map->shards[i]))
 			return false;
 	return true;
 }
 
 void
-shard_joining_warn_of_separation(struct shard_link *links, size_t count)
+shard_joining_await_contact(struct shard_link *links, size_t count)
 {
 	uint64_t end_ms = moment_ms() + CONTACT_TIMEOUT_MS;
 	struct error ignored;
@@ -96,12 +102,10 @@ shard_joining_warn_of_separation(struct shard_link *links, size_t count)
 			sleep_ms(POLL_MS);
 		for (size_t j = 0; j < map->count; j++)
 			if (map->shards[j].table->shard != link->number &&
-			    map->shards[j].problem != SHARD_REACHED)
-				(void)kvctl_say(EXIT_DONE,
-				    "warning: shard %u cannot reach shard %u, "
-				    "so it neither forwards messages nor "
-				    "learns new addresses: %s",
-				    link->number, map->shards[j].table->shard,
-				    map->shards[j].problem_text);
+			    shard_joining_is_marked(&map->shards[j]))
+				kvctl_warn(
+				    "shard %u has not contacted shard %u "
+				    "yet; see kvctl shard status",
+				    link->number, map->shards[j].table->shard);
 	}
 }

@@ -25,10 +25,10 @@ enum exit_code shard_joining_check_indexes(const struct shard_link *link);
 /* Gives a new row a problem, which a sharder clears or replaces. */
 void shard_joining_mark_row(struct shard_info *row);
 
-/*
- * Waits for the sharders to try the marked rows, and warns of shards that
- * cannot reach each other. Such shards serve their keys nevertheless.
- */
-void shard_joining_warn_of_separation(struct shard_link *links, size_t count);
+/* Returns true if no sharder has tried the row's addresses since then. */
+bool shard_joining_is_marked(const struct shard_info *row);
+
+/* Waits for the sharders to try the marked rows, and warns if one does not. */
+void shard_joining_await_contact(struct shard_link *links, size_t count);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "kvctl/cli/field.h"
 #include "kvctl/connect/advice.h"
+#include "kvctl/shard/shard_joining.h"
 #include "kvctl/shard/shard_settings.h"
 
 /* The number of differing entries that a sentence names. */
@@ -137,31 +138,59 @@ check_nodes(const struct shard_link *link, json_t *out)
 	}
 }
 
+/* Returns true if the shard of `link` cannot reach that of `row`, which is up. */
+static bool
+is_separated(const struct deployment *deployment, const struct shard_link *link,
+    const struct shard_info *row)
+{
+	const struct shard_link *other =
+	    deployment_find(deployment, row->table->shard);
+
+	return link->state == SHARD_UP && row->problem != SHARD_REACHED &&
+	    other != NULL && other->state == SHARD_UP;
+}
+
+static void
+add_separation(
+    const struct shard_link *link, const struct shard_info *row, json_t *out)
+{
+	ADD(out, "shard %u cannot reach shard %u: %s%s", link->number,
+	    row->table->shard, row->problem_text,
+	    row->problem == SHARD_UNREACHABLE ? MOVED_HINT : "");
+}
+
 void
 shard_problems_of_nodes(const struct deployment *deployment, json_t *out)
 {
 	for (size_t i = 0; deployment->is_sharded && i < deployment->count;
 	     i++) {
 		const struct shard_link *link = &deployment->shards[i];
+		const struct shard_map *map = &link->report.map;
 
 		if (link->state != SHARD_DOWN)
 			check_nodes(link, out);
-		for (size_t j = 0;
-		     link->state == SHARD_UP && j < link->report.map.count;
-		     j++) {
+		for (size_t j = 0; j < map->count; j++)
+			if (is_separated(deployment, link, &map->shards[j]))
+				add_separation(link, &map->shards[j], out);
+	}
+}
+
+void
+shard_problems_of_contact(
+    const struct deployment *deployment, unsigned number, json_t *out)
+{
+	for (size_t i = 0; i < deployment->count; i++) {
+		const struct shard_link *link = &deployment->shards[i];
+
+		for (size_t j = 0; j < link->report.map.count; j++) {
 			const struct shard_info *row =
 			    &link->report.map.shards[j];
-			const struct shard_link *other =
-			    deployment_find(deployment, row->table->shard);
 
-			if (row->problem != SHARD_REACHED && other != NULL &&
-			    other->state == SHARD_UP)
-				ADD(out, "shard %u cannot reach shard %u: %s%s",
-				    link->number, other->number,
-				    row->problem_text,
-				    row->problem == SHARD_UNREACHABLE
-					? MOVED_HINT
-					: "");
+			if (is_separated(deployment, link, row) &&
+			    !shard_joining_is_marked(row) &&
+			    (number == 0 || number == link->number ||
+				number == row->table->shard))
+				add_separation(link, row, out);
 		}
 	}
 }

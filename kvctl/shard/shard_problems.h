@@ -17,6 +17,10 @@ void shard_problems_of_unowned_slots(
 /* Nodes that are down or lack shards.enabled, and sharders that fail. */
 void shard_problems_of_nodes(const struct deployment *deployment, json_t *out);
 
+/* Failed contacts from or to shard `number`; 0 stands for all shards. */
+void shard_problems_of_contact(
+    const struct deployment *deployment, unsigned number, json_t *out);
+
 /*
  * Users, limits, functions and keyspace events that differ. Returns false if
  * kvctl's user may not read them.

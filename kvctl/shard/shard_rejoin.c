@@ -260,10 +260,11 @@ check_only_shard(const struct rejoin *rejoin)
 		    "moved slots to one: run %s with the address of another "
 		    "shard, or, if there is none, add --yes",
 		    ADVICE("shard rejoin ADDRESS"));
-	return kvctl_say(EXIT_DONE,
-	    "note: this store knows no other shard; if one was added after its "
+	kvctl_note(
+	    "this store knows no other shard; if one was added after its "
 	    "backup, run %s with that shard's address",
 	    ADVICE("shard rejoin ADDRESS"));
+	return EXIT_DONE;
 }
 
 /* Returns a generation above that of every other instance in any map. */
@@ -375,8 +376,8 @@ introduce_new_owners(const struct rejoin *rejoin)
 		if (shard_write_row(own, &link->info, &err) != STATUS_OK)
 			(void)shard_link_fail(own, &err);
 		else
-			(void)kvctl_say(EXIT_DONE,
-			    "note: shard %u is outdated, and now knows shard "
+			kvctl_note(
+			    "shard %u is outdated, and now knows shard "
 			    "%u; it stops serving keys when it reaches that "
 			    "shard",
 			    own->number, link->number);

@@ -298,6 +298,19 @@ wait_until_joined(struct deployment *deployment, unsigned number)
 	}
 }
 
+/* Such shards serve their keys, but exchange no messages, addresses or slots. */
+static void
+report_separation(
+    const struct deployment *deployment, unsigned number, json_t *problems)
+{
+	size_t first = json_array_size(problems);
+
+	shard_problems_of_contact(deployment, number, problems);
+	for (size_t i = first; i < json_array_size(problems); i++)
+		kvctl_shortfall(
+		    "%s", json_string_value(json_array_get(problems, i)));
+}
+
 enum exit_code
 shard_status_verify(const struct kvctl *kvctl, json_t *changes, unsigned number)
 {
@@ -318,9 +331,10 @@ shard_status_verify(const struct kvctl *kvctl, json_t *changes, unsigned number)
 		shard_problems_of_unowned_slots(&deployment, problems);
 		if (number != 0)
 			(void)shard_problems_of_settings(&deployment, problems);
-		is_done = print_report(kvctl, report);
-		if (number != 0)
-			is_done = has_joined(&deployment, number);
+		is_done = number != 0 ? has_joined(&deployment, number)
+				      : json_array_size(problems) == 0;
+		report_separation(&deployment, number, problems);
+		(void)print_report(kvctl, report);
 	}
 	deployment_deinit(&deployment);
 	if (is_done)
