@@ -117,6 +117,7 @@ $(call library,kvctl,\
     shard/move_backlog.c shard/move_cancel.c shard/move_checks.c \
     shard/move_meter.c shard/move_plan.c shard/move_report.c shard/move_run.c \
     shard/move_sizes.c shard/move_stalls.c shard/move_verbs.c \
+    shard/old_addresses.c \
     shard/rejoin_moves.c shard/rejoin_slots.c shard/restore_record.c \
     shard/restored_slots.c shard/shard_add.c shard/shard_addresses.c \
     shard/shard_assembly.c shard/shard_change.c shard/shard_figures.c \

@@ -67,14 +67,17 @@ node_client_find_port_owner(const char *endpoint)
 	struct frame_reply reply = {0};
 	struct client *client;
 	struct error ignored;
+	enum status status;
 	bool is_node;
 
 	if (client_open(&options, &client, &ignored) != STATUS_OK)
 		return PORT_CLOSED;
-	is_node = client_call(client, &ping, &reply, &ignored) == STATUS_OK ||
-	    reply.failure.text.size > 0;
+	status = client_call(client, &ping, &reply, &ignored);
+	is_node = status == STATUS_OK || reply.failure.text.size > 0;
 	client_close(client);
-	return is_node ? PORT_OF_NODE : PORT_OF_UNKNOWN;
+	if (is_node)
+		return PORT_OF_NODE;
+	return status == STATUS_TIMEOUT ? PORT_OF_SILENT : PORT_OF_UNKNOWN;
 }
 
 bool

@@ -122,7 +122,8 @@ struct client *node_client_connection(struct node_client *node);
 enum port_owner {
 	PORT_CLOSED,
 	PORT_OF_NODE, /* it replies, if only with a refusal */
-	PORT_OF_UNKNOWN, /* it accepts connections, but sends no valid reply */
+	PORT_OF_SILENT, /* it accepts connections, but does not reply in time */
+	PORT_OF_UNKNOWN, /* it sends no valid reply, or closes the connection */
 };
 
 /* Uses no TLS and sends no secret: the port may be another program's. */

@@ -15,6 +15,7 @@
 #include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/db/unfinished_import.h"
+#include "kvctl/shard/old_addresses.h"
 #include "kvctl/shard/restored_slots.h"
 #include "kvctl/shard/shard_addresses.h"
 #include "kvctl/shard/shard_figures.h"
@@ -32,6 +33,7 @@ struct assembly {
 	struct deployment stores;
 	struct shard_set left_out; /* removed earlier, or by --without */
 	uint8_t id[DEPLOYMENT_ID_BYTES]; /* of the result */
+	struct buffer unanswered; /* the original's addresses without a node */
 };
 
 #define FOR_EACH_STORE(link, assembly)                                    \
@@ -235,15 +237,13 @@ check_complete(const struct assembly *assembly)
 }
 
 static enum exit_code
-check_old_address(const struct assembly *assembly, const char *address)
+check_old_address(struct assembly *assembly, const char *address)
 {
 	struct shard_report report;
-	struct error err;
-	enum status status =
-	    shard_link_probe_old(assembly->kvctl, address, &report, &err);
+	enum exit_code code = old_addresses_probe(
+	    assembly->kvctl, address, &report, &assembly->unanswered);
 	const struct slot_table *table = report.info.table;
-	bool is_serving = status == STATUS_OK && table != NULL &&
-	    has_id(table, assembly->id) &&
+	bool is_serving = table != NULL && has_id(table, assembly->id) &&
 	    (report.instance_id == table->instance_id ||
 		report.instance_id == 0);
 
@@ -255,17 +255,11 @@ check_old_address(const struct assembly *assembly, const char *address)
 		    "a node of the original deployment still answers at %s; "
 		    "stop all its nodes permanently, or run %s to keep both",
 		    address, ADVICE("shard clone"));
-	if (status == STATUS_CONFLICT)
-		return kvctl_say(EXIT_REFUSED,
-		    "a node still answers at %s, an address of the original "
-		    "deployment, and kvctl cannot identify it (%s); stop it, "
-		    "or run %s to keep both",
-		    address, err.text, ADVICE("shard clone"));
-	return EXIT_DONE;
+	return code;
 }
 
 static enum exit_code
-check_original_is_gone(const struct assembly *assembly)
+check_original_is_gone(struct assembly *assembly)
 {
 	char address[SHARD_ADDRESS_BYTES];
 	enum exit_code code = EXIT_DONE;
@@ -313,7 +307,7 @@ check_same_plan(const struct assembly *assembly)
 }
 
 static enum exit_code
-check_stores(const struct assembly *assembly)
+check_stores(struct assembly *assembly)
 {
 	const struct deployment *stores = &assembly->stores;
 	bool is_remote =
@@ -422,6 +416,14 @@ write_id(
 }
 
 static enum status
+write_old_addresses(
+    const struct assembly *assembly, struct shard_link *link, struct error *err)
+{
+	return old_addresses_write(
+	    link, assembly->id, &assembly->unanswered, err);
+}
+
+static enum status
 write_map(
     const struct assembly *assembly, struct shard_link *link, struct error *err)
 {
@@ -439,9 +441,9 @@ write_table(
 static enum exit_code
 write_deployment(const struct assembly *assembly)
 {
-	static enum status (*const steps[])(const struct assembly *,
-	    struct shard_link *,
-	    struct error *) = {write_id, write_map, write_table};
+	static enum status (*const steps[])(
+	    const struct assembly *, struct shard_link *, struct error *) = {
+	    write_id, write_old_addresses, write_map, write_table};
 	struct error err;
 
 	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++)
@@ -519,6 +521,7 @@ assemble(const struct kvctl *kvctl, bool is_clone)
 			unfinished_import_warn_of_shard(
 			    node_client_failover(link->node), link->number);
 	deployment_deinit(&assembly.stores);
+	buffer_deinit(&assembly.unanswered);
 	json_decref(changes);
 	return code;
 }

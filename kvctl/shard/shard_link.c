@@ -375,24 +375,6 @@ shard_link_probe(const struct kvctl *kvctl, const char *address,
 }
 
 enum status
-shard_link_probe_old(const struct kvctl *kvctl, const char *address,
-    struct shard_report *out, struct error *err)
-{
-	uint64_t silent_ms = moment_ms() + CLIENT_CONNECT_TIMEOUT_MS_DEFAULT;
-	enum status status = shard_link_probe(kvctl, address, out, err);
-
-	/*
-	 * A failed handshake looks like a host that is down. A host that was
-	 * silent until the timeout is not given more time.
-	 */
-	if (status == STATUS_BUSY || status == STATUS_INVALID ||
-	    (status == STATUS_UNAVAILABLE && moment_ms() < silent_ms &&
-		node_client_find_port_owner(address) == PORT_OF_NODE))
-		status = err->code = STATUS_CONFLICT;
-	return status;
-}
-
-enum status
 shard_link_compare(const struct shard_link *link, const struct kvctl *kvctl,
     const char *address, bool *is_same, struct error *err)
 {

@@ -85,14 +85,6 @@ enum status shard_link_probe(const struct kvctl *kvctl, const char *address,
     struct shard_report *out, struct error *err) MUST_CHECK;
 
 /*
- * Like shard_link_probe(), for an address at which a replaced shard must not
- * run any more. Returns STATUS_CONFLICT if a node runs there that kvctl cannot
- * identify: it is busy, refuses the login, or fails the TLS handshake.
- */
-enum status shard_link_probe_old(const struct kvctl *kvctl, const char *address,
-    struct shard_report *out, struct error *err) MUST_CHECK;
-
-/*
  * Finds out whether the node at an address belongs to the link's store, and not
  * to a copy of it. That needs a write, and a leader at both.
  */

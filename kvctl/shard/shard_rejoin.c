@@ -7,6 +7,7 @@
 #include "common/engine/command/features.h"
 #include "common/engine/shard/shard_fence.h"
 #include "kvctl/connect/advice.h"
+#include "kvctl/shard/old_addresses.h"
 #include "kvctl/shard/rejoin_moves.h"
 #include "kvctl/shard/rejoin_slots.h"
 #include "kvctl/shard/shard_addresses.h"
@@ -26,6 +27,7 @@ struct rejoin {
 	unsigned empty_number; /* of --empty, or 0 */
 	struct shard_set lost; /* of --lost */
 	struct shard_set removed; /* by kvctl shard remove */
+	struct buffer unanswered; /* its old addresses without a node */
 };
 
 static enum exit_code
@@ -182,14 +184,13 @@ is_old_instance(const struct rejoin *rejoin, const char *address,
 }
 
 static enum exit_code
-check_old_address(const struct rejoin *rejoin, const char *address,
+check_old_address(struct rejoin *rejoin, const char *address,
     const struct slot_table *recorded)
 {
 	struct shard_report report;
-	struct error err;
-	enum status status =
-	    shard_link_probe_old(rejoin->kvctl, address, &report, &err);
-	bool is_old = status == STATUS_OK &&
+	enum exit_code code = old_addresses_probe(
+	    rejoin->kvctl, address, &report, &rejoin->unanswered);
+	bool is_old = report.info.node_count > 0 &&
 	    is_old_instance(rejoin, address, &report, recorded);
 
 	shard_report_deinit(&report);
@@ -200,16 +201,11 @@ check_old_address(const struct rejoin *rejoin, const char *address,
 		    "accept "
 		    "writes",
 		    rejoin->number, address);
-	if (status == STATUS_CONFLICT)
-		return kvctl_say(EXIT_REFUSED,
-		    "a node at %s, an address of shard %u, may be its old "
-		    "instance; stop it first (%s)",
-		    address, rejoin->number, err.text);
-	return EXIT_DONE;
+	return code;
 }
 
 static enum exit_code
-check_old_instance(const struct rejoin *rejoin)
+check_old_instance(struct rejoin *rejoin)
 {
 	enum exit_code code = EXIT_DONE;
 	struct buffer tried = {0};
@@ -440,6 +436,10 @@ write_rejoined(struct rejoin *rejoin, json_t *changes)
 	shard_map_put(&deployment->map, &info);
 	shard_removal_put(&deployment->map, &rejoin->removed);
 	row = shard_map_find(&deployment->map, rejoin->number);
+	if (own->state != SHARD_UP &&
+	    old_addresses_write(own, row->table->deployment_id,
+		&rejoin->unanswered, &err) != STATUS_OK)
+		return fail_unfinished(own, &err);
 	if (write_rows(rejoin, row) != EXIT_DONE)
 		return EXIT_OUTCOME_UNKNOWN;
 	if (source != NULL &&
@@ -542,6 +542,7 @@ rejoin_one(const struct kvctl *kvctl)
 	if (code == EXIT_DONE)
 		code = shard_status_verify(kvctl, changes, rejoin.number);
 	deployment_deinit(&rejoin.deployment);
+	buffer_deinit(&rejoin.unanswered);
 	json_decref(changes);
 	return code;
 }

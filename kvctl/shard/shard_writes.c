@@ -3,13 +3,17 @@
 #include "common/engine/command/key_space.h"
 #include "common/engine/command/system_keys.h"
 #include "common/engine/shard/move_step.h"
+#include "common/client/moment.h"
 #include "common/client/shard_call.h"
+#include "common/os/sleep.h"
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
 
 /* The number of attempts at a row that the sharder rewrites meanwhile. */
 #define ATTEMPTS_MAX 10
+#define FEATURES_TIMEOUT_MS 5000
+#define POLL_MS 50
 
 enum status
 shard_read_entry(const struct shard_link *link, struct slice key,
@@ -52,6 +56,21 @@ write_if_unchanged(const struct shard_link *link, struct frame_request *request,
 	return shard_link_call(link, request, &reply, err);
 }
 
+/* A member reports its features only when its store is open. */
+static enum status
+write_when_supported(const struct shard_link *link,
+    struct frame_request *request, struct error *err)
+{
+	uint64_t end_ms = moment_ms() + FEATURES_TIMEOUT_MS;
+	enum status status;
+
+	while ((status = write_if_unchanged(link, request,
+		    link->report.table_sequence, err)) == STATUS_VERSION &&
+	    moment_ms() < end_ms)
+		sleep_ms(POLL_MS);
+	return status;
+}
+
 enum status
 shard_write_table(const struct shard_link *link, const struct slot_table *table,
     struct error *err)
@@ -71,8 +90,7 @@ shard_write_table(const struct shard_link *link, const struct slot_table *table,
 		return err->code;
 	slot_table_encode(table, &bytes);
 	request.value = buffer_slice(&bytes);
-	status = write_if_unchanged(
-	    link, &request, link->report.table_sequence, err);
+	status = write_when_supported(link, &request, err);
 	/* The reply may be lost, or a concurrent run may have been faster. */
 	if (status != STATUS_OK &&
 	    shard_read_entry(link, slice_of_string(SLOTS_KEY), &stored,

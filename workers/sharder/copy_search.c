@@ -15,7 +15,6 @@
 #include "workers/sharder/sharder_state.h"
 
 #define PROBES_MAX SHARD_ADDRESSES_MAX
-#define STACK_BYTES (512u << 10)
 /* Logins and handshakes are costly, so refused ones are retried slowly. */
 #define RETRY_MS_MAX 30000u
 /* A shard that comes and goes records the same addresses again and again. */
@@ -122,16 +121,11 @@ run_probe(void *context)
 static void
 start_probe(struct probe *probe, const struct slot_table *own)
 {
-	pthread_attr_t attributes;
-
 	memcpy(probe->deployment_id, own->deployment_id, DEPLOYMENT_ID_BYTES);
 	probe->instance_id = own->instance_id;
 	atomic_store(&probe->result, FOUND_NOTHING_YET);
-	CHECK(pthread_attr_init(&attributes) == 0);
-	CHECK(pthread_attr_setstacksize(&attributes, STACK_BYTES) == 0);
 	probe->is_running =
-	    pthread_create(&probe->thread, &attributes, run_probe, probe) == 0;
-	CHECK(pthread_attr_destroy(&attributes) == 0);
+	    sharder_state_start_thread(&probe->thread, run_probe, probe);
 }
 
 static void

@@ -6,6 +6,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/base/text.h"
 #include "common/engine/command/system_keys.h"
 #include "common/log/log.h"
 #include "common/client/client.h"
@@ -15,6 +16,7 @@
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
 #include "workers/sharder/move_runner.h"
+#include "workers/sharder/old_watch.h"
 #include "workers/sharder/owner_check.h"
 #include "workers/sharder/row_update.h"
 #include "workers/sharder/shard_link.h"
@@ -33,6 +35,7 @@ struct map_keeper {
 	struct sharder_state *state;
 	const struct settings *settings;
 	struct owner_check *check;
+	struct old_watch *old_watch;
 	struct client *client; /* NULL: not connected */
 	struct shard_report report; /* of this node */
 	bool has_rows; /* they are those of report.map_version */
@@ -84,6 +87,19 @@ add_row(struct map_keeper *keeper, const struct frame_entry *entry)
 	shard_info_deinit(&info);
 }
 
+/* A clone has its original's records, which name another deployment. */
+static void
+add_old_address(struct map_keeper *keeper, const struct frame_entry *entry)
+{
+	struct slice address = entry->key;
+
+	if (text_take(&address, SHARD_OLD_KEY_PREFIX) &&
+	    slice_equal(entry->value,
+		slice_of(keeper->report.info.table->deployment_id,
+		    DEPLOYMENT_ID_BYTES)))
+		old_watch_add(keeper->old_watch, address, entry->ttl_ms);
+}
+
 static void
 clear_rows(struct map_keeper *keeper)
 {
@@ -110,8 +126,10 @@ scan_rows(struct map_keeper *keeper, struct error *err)
 		if (client_call(keeper->client, &request, &reply, err) !=
 		    STATUS_OK)
 			return err->code;
-		while (frame_reply_next_entry(&reply.list, &entry))
+		while (frame_reply_next_entry(&reply.list, &entry)) {
 			add_row(keeper, &entry);
+			add_old_address(keeper, &entry);
+		}
 		request.start = reply.next;
 	} while (reply.more);
 	return STATUS_OK;
@@ -284,6 +302,9 @@ update_map(struct map_keeper *keeper, struct error *err)
 		&keeper->removed, err) != STATUS_OK ||
 	    start_runner(keeper, err) != STATUS_OK)
 		return err->code;
+	if (sharder_state_leads(keeper->state) &&
+	    !owner_check_is_starting(keeper->check))
+		old_watch_run(keeper->old_watch);
 	sharder_state_trim(keeper->state);
 	return write_rows(keeper, err);
 }
@@ -326,6 +347,7 @@ run_keeper(void *context)
 		shard_link_close(keeper->links[i]);
 	(void)move_runner_close(keeper->runner);
 	owner_check_close(keeper->check);
+	old_watch_close(keeper->old_watch);
 	client_close(keeper->client);
 	shard_report_deinit(&keeper->report);
 	clear_rows(keeper);
@@ -342,6 +364,7 @@ map_keeper_start(struct sharder_state *state, const struct settings *settings,
 	keeper->state = state;
 	keeper->settings = settings;
 	keeper->check = owner_check_create(state, settings, gate);
+	keeper->old_watch = old_watch_create(state, settings);
 	keeper->succeeded_ms = moment_ms();
 	keeper->log_limiter.interval_ms = LOG_INTERVAL_MS;
 	CHECK(pthread_create(&keeper->thread, NULL, run_keeper, keeper) == 0);

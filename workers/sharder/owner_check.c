@@ -14,9 +14,8 @@
 #include "common/client/moment.h"
 #include "common/client/shard_call.h"
 #include "common/protocols/binary/frame_format.h"
-#include "common/protocols/binary/frame_reply.h"
-#include "common/protocols/binary/frame_request.h"
 #include "workers/sharder/copy_search.h"
+#include "workers/sharder/shard_contact.h"
 
 /* A start waits this long for a shard that is down: it may be starting too. */
 #define DOWN_WAIT_MS 1500u
@@ -139,22 +138,9 @@ static enum status
 write_fence(
     struct owner_check *check, enum shard_fence fence, struct error *err)
 {
-	struct slot_table *table =
-	    shard_fence_table(check->current.info.table, fence);
-	struct frame_request request = {.opcode = FRAME_OPCODE_SLOTS,
-	    .flags = FRAME_IF_SEQUENCE,
-	    .sequence = check->current.table_sequence};
-	struct buffer bytes = {0};
-	struct frame_reply reply;
-	enum status status;
-
-	slot_table_encode(table, &bytes);
-	slot_table_close(table);
-	request.value = buffer_slice(&bytes);
-	status = client_call(check->client, &request, &reply, err);
-	buffer_deinit(&bytes);
-	if (status != STATUS_OK)
-		return status;
+	if (shard_contact_fence(check->client, &check->current, fence, err) !=
+	    STATUS_OK)
+		return err->code;
 	/* The keeper's next turn ends the links. */
 	sharder_state_wake_keeper(check->state);
 	/* A follower's gate must not open before it has applied the fence. */

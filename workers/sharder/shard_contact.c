@@ -128,3 +128,23 @@ shard_contact_introduce(struct shard_peer *peer,
 	shard_info_deinit(&own);
 	buffer_deinit(&bytes);
 }
+
+enum status
+shard_contact_fence(struct client *client, const struct shard_report *report,
+    enum shard_fence fence, struct error *err)
+{
+	struct slot_table *table = shard_fence_table(report->info.table, fence);
+	struct frame_request request = {.opcode = FRAME_OPCODE_SLOTS,
+	    .flags = FRAME_IF_SEQUENCE,
+	    .sequence = report->table_sequence};
+	struct buffer bytes = {0};
+	struct frame_reply reply;
+	enum status status;
+
+	slot_table_encode(table, &bytes);
+	slot_table_close(table);
+	request.value = buffer_slice(&bytes);
+	status = client_call(client, &request, &reply, err);
+	buffer_deinit(&bytes);
+	return status;
+}

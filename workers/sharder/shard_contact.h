@@ -7,6 +7,7 @@
 #ifndef WORKERS_SHARDER_SHARD_CONTACT_H
 #define WORKERS_SHARDER_SHARD_CONTACT_H
 
+#include "common/engine/shard/shard_fence.h"
 #include "workers/sharder/shard_peer.h"
 #include "workers/sharder/sharder_state.h"
 
@@ -30,5 +31,10 @@ void shard_contact_note_sequence(struct shard_peer *peer, unsigned own_shard,
  */
 void shard_contact_introduce(struct shard_peer *peer,
     const struct shard_report *report, struct sharder_state *state);
+
+/* Fences the client's shard, unless its table has changed since the report. */
+enum status
+shard_contact_fence(struct client *client, const struct shard_report *report,
+    enum shard_fence fence, struct error *err) MUST_CHECK;
 
 #endif

@@ -18,7 +18,6 @@
 #include "workers/sharder/shard_peer.h"
 #include "workers/sharder/sharder_state.h"
 
-#define STACK_BYTES (512u << 10)
 /* A shorter problem, such as an election, is neither stored nor logged. */
 #define GRACE_MS 2000u
 /* Logins and handshakes are costly, so refused ones are retried slowly. */
@@ -458,19 +457,15 @@ shard_link_start(struct sharder_state *state, const struct settings *settings,
     unsigned shard)
 {
 	struct shard_link *link = mem_new(sizeof(*link));
-	pthread_attr_t attributes;
 
 	link->state = state;
 	link->settings = settings;
 	link->shard = shard;
 	link->log_limiter.interval_ms = LOG_INTERVAL_MS;
-	CHECK(pthread_attr_init(&attributes) == 0);
-	CHECK(pthread_attr_setstacksize(&attributes, STACK_BYTES) == 0);
-	if (pthread_create(&link->thread, &attributes, run_link, link) != 0) {
+	if (!sharder_state_start_thread(&link->thread, run_link, link)) {
 		mem_free(link);
 		link = NULL;
 	}
-	CHECK(pthread_attr_destroy(&attributes) == 0);
 	return link;
 }
 

@@ -142,7 +142,7 @@ start_tls(struct connection *connection, const char *address,
 }
 
 enum shard_problem
-shard_peer_connect(struct shard_peer *peer, const struct settings *settings,
+shard_peer_open(struct shard_peer *peer, const struct settings *settings,
     const char *address, struct error *err)
 {
 	uint64_t deadline_ns = moment_ns_after(CONNECT_MS);
@@ -161,9 +161,20 @@ shard_peer_connect(struct shard_peer *peer, const struct settings *settings,
 	}
 	peer->client = client_create(
 	    connection, &(struct client_options){.timeout_ms = REPLY_MS});
-	return settings_has(settings, CONFIG_SHARDS_USER)
+	return SHARD_REACHED;
+}
+
+enum shard_problem
+shard_peer_connect(struct shard_peer *peer, const struct settings *settings,
+    const char *address, struct error *err)
+{
+	enum shard_problem problem =
+	    shard_peer_open(peer, settings, address, err);
+
+	return problem == SHARD_REACHED &&
+		settings_has(settings, CONFIG_SHARDS_USER)
 	    ? log_in(peer->client, settings, err)
-	    : SHARD_REACHED;
+	    : problem;
 }
 
 void

@@ -42,6 +42,10 @@ void shard_peer_list_addresses(
 enum status shard_peer_open_own(const struct settings *settings,
     struct client **out, struct error *err) MUST_CHECK;
 
+/* Connects, with TLS if the worker's settings say so, but does not log in. */
+enum shard_problem shard_peer_open(struct shard_peer *peer,
+    const struct settings *settings, const char *address, struct error *err);
+
 /* Connects and logs in, as the worker's settings say. */
 enum shard_problem shard_peer_connect(struct shard_peer *peer,
     const struct settings *settings, const char *address, struct error *err);

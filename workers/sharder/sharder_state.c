@@ -120,6 +120,21 @@ sharder_state_stop(struct sharder_state *state)
 }
 
 /* All threads poll at the same moment, so the processes wake less often. */
+bool
+sharder_state_start_thread(
+    pthread_t *thread, void *(*run)(void *), void *context)
+{
+	const size_t stack_bytes = 512u << 10;
+	pthread_attr_t attributes;
+	bool is_started;
+
+	CHECK(pthread_attr_init(&attributes) == 0);
+	CHECK(pthread_attr_setstacksize(&attributes, stack_bytes) == 0);
+	is_started = pthread_create(thread, &attributes, run, context) == 0;
+	CHECK(pthread_attr_destroy(&attributes) == 0);
+	return is_started;
+}
+
 uint64_t
 sharder_state_next_poll_ms(void)
 {

@@ -10,6 +10,8 @@
 #ifndef WORKERS_SHARDER_SHARDER_STATE_H
 #define WORKERS_SHARDER_SHARDER_STATE_H
 
+#include <pthread.h>
+
 #include "common/engine/shard/move_state.h"
 #include "common/engine/shard/shard_report.h"
 #include "workers/sharder/message_queue.h"
@@ -60,6 +62,10 @@ void sharder_state_stop(struct sharder_state *state);
 
 /* Returns the next time on the monotonic clock at which rows are refreshed. */
 uint64_t sharder_state_next_poll_ms(void);
+
+/* Starts a thread with a small stack. Returns false if it cannot. */
+bool sharder_state_start_thread(
+    pthread_t *thread, void *(*run)(void *), void *context);
 
 /* -- For the inbox. -- */
 

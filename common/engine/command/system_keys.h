@@ -55,6 +55,7 @@
 #define MOVE_KEY_PREFIX "move/"
 /* A row of the map of shards, by number: common/engine/shard/shard_info.h. */
 #define SHARD_KEY_PREFIX "shard/"
+#define SHARD_OLD_KEY_PREFIX SHARD_KEY_PREFIX "old/" /* and an address */
 #define SHARD_KEYS_END "shard0" /* sorts after all rows */
 
 /* Temporary entries, which expire */

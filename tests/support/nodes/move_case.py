@@ -9,7 +9,7 @@ from support.clients.cluster_client import ClusterClient
 from support.nodes.deployment import Deployment, Shard
 from support.nodes.node import KVCTL, die_with_parent
 
-REFUSED, UNKNOWN = 2, 4
+REFUSED, UNKNOWN, INCOMPLETE = 2, 4, 5
 KEYS = ["key:%d" % number for number in range(600)]
 # At this rate, half of the keys take longer than any test.
 SLOW = "200"
