@@ -22,6 +22,7 @@
 #include "common/log/log.h"
 #include "common/net/net_private.h"
 #include "common/os/clock.h"
+#include "common/os/host.h"
 
 /* Kept input grows by as much as there is, within these bounds. */
 #define READ_MORE_MIN (16 * 1024)
@@ -54,27 +55,6 @@ stream_move(struct stream *stream, enum stream_state to)
 	stream->state = to;
 }
 
-static bool
-address_is_public(const struct sockaddr_storage *address)
-{
-	static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
-	const struct sockaddr_in *four = (const struct sockaddr_in *)address;
-	const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)address;
-
-	switch (address->ss_family) {
-	case AF_UNIX:
-		return false;
-	case AF_INET:
-		return ntohl(four->sin_addr.s_addr) >> 24 != 127;
-	case AF_INET6:
-		if (memcmp(&six->sin6_addr, mapped, sizeof(mapped)) == 0)
-			return six->sin6_addr.s6_addr[12] != 127;
-		return !IN6_IS_ADDR_LOOPBACK(&six->sin6_addr);
-	default:
-		return true;
-	}
-}
-
 struct stream *
 stream_create(struct net *net, int fd, const struct stream_handlers *handlers,
     void *context)
@@ -94,7 +74,7 @@ stream_create(struct net *net, int fd, const struct stream_handlers *handlers,
 	stream->output_limit = net->options.output_bytes_high;
 	/* A peer that is gone already has no address: it counts as public. */
 	(void)getpeername(fd, (struct sockaddr *)&peer, &size);
-	stream->is_public = address_is_public(&peer);
+	stream->is_public = host_is_public(&peer);
 	stream->watch = loop_watch_create(net->loop, fd, on_ready, stream);
 	TAILQ_INSERT_TAIL(&net->streams, stream, link);
 	net->stream_count++;

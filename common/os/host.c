@@ -85,3 +85,24 @@ host_listen_at(const struct addrinfo *where, int backlog)
 	errno = errnum;
 	return -1;
 }
+
+bool
+host_is_public(const struct sockaddr_storage *address)
+{
+	static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
+	const struct sockaddr_in *four = (const struct sockaddr_in *)address;
+	const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)address;
+
+	switch (address->ss_family) {
+	case AF_UNIX:
+		return false;
+	case AF_INET:
+		return ntohl(four->sin_addr.s_addr) >> 24 != 127;
+	case AF_INET6:
+		if (memcmp(&six->sin6_addr, mapped, sizeof(mapped)) == 0)
+			return six->sin6_addr.s6_addr[12] != 127;
+		return !IN6_IS_ADDR_LOOPBACK(&six->sin6_addr);
+	default:
+		return true;
+	}
+}

@@ -31,6 +31,9 @@ uint16_t host_local_port(int fd);
 /* Returns true for a host that means all addresses, such as "" or "::". */
 bool host_is_wildcard(const char *host);
 
+/* Returns false for a loopback address, and for a UNIX socket. */
+bool host_is_public(const struct sockaddr_storage *address);
+
 /*
  * A socket that listens at an address, for IPv4 too where that is the wildcard
  * of IPv6, and does not wait. -1 and errno on failure.

@@ -32,8 +32,8 @@ echo 'hosts: files dns' >"$root/etc/nsswitch.conf"
 
 applets='[ ash awk basename cat chmod chown cp cut date df dirname du echo env
     expr false find grep head hostname id kill ln ls mkdir mv printf ps pwd rm
-    sed sh sleep sort stat tail tar tee test timeout touch tr true wc wget whoami
-    xargs'
+    sed sh sha256sum sleep sort stat tail tar tee test timeout touch tr true wc
+    wget whoami xargs'
 
 add_redis_programs() {
 	bin=$root/usr/local/bin

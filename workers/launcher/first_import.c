@@ -10,6 +10,7 @@
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/os/file_tree.h"
+#include "common/os/replaced_name.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
 #include "workers/launcher/file_digest.h"
@@ -37,7 +38,10 @@ exec_kvctl(const char *const *arguments, const char *input, const char *output)
 	process_exec(arguments);
 }
 
-/* `input` and `output` may be NULL. Returns CORRUPT if kvctl fails. */
+/*
+ * `input` and `output` may be NULL. Returns CORRUPT for any exit code but 0,
+ * including that of a result that is merely incomplete.
+ */
 static enum status
 run_kvctl(const char *const *arguments, const char *input, const char *output,
     struct error *err)
@@ -127,7 +131,6 @@ set_store_aside(const char *store, struct error *err)
 	struct data_directory *directory = NULL;
 	char path[PATH_BYTES_MAX];
 	enum status status;
-	unsigned number = 1;
 
 	if (!store_has(store, STORE_IDENTITY_NAME))
 		return STATUS_OK;
@@ -135,9 +138,7 @@ set_store_aside(const char *store, struct error *err)
 	if (data_directory_open(store, -1, &directory, err) != STATUS_OK &&
 	    err->code != STATUS_CORRUPT)
 		return err->code = STATUS_UNAVAILABLE;
-	do
-		snprintf(path, sizeof(path), "%s.replaced-%u", store, number++);
-	while (path_exists(path));
+	replaced_name_find(path, store);
 	status = path_rename(file_system_real(), store, path, err);
 	data_directory_close(directory);
 	if (status == STATUS_OK)

@@ -7,6 +7,7 @@
 
 #include "common/base/mem.h"
 #include "common/base/word.h"
+#include "common/os/host.h"
 #include "common/protocols/resp/resp_parser.h"
 #include "common/protocols/resp/resp_writer.h"
 #include "workers/launcher/process.h"
@@ -20,6 +21,7 @@
 struct client {
 	struct buffer input;
 	struct resp_parser parser;
+	bool is_local;
 };
 
 struct loading_port {
@@ -38,7 +40,10 @@ send_all(int fd, struct slice bytes)
 static void
 accept_client(struct loading_port *port, int listener)
 {
-	int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK);
+	struct sockaddr_storage peer = {0};
+	socklen_t size = sizeof(peer);
+	int fd =
+	    accept4(listener, (struct sockaddr *)&peer, &size, SOCK_NONBLOCK);
 
 	if (fd < 0)
 		return;
@@ -46,12 +51,31 @@ accept_client(struct loading_port *port, int listener)
 		if (port->watched[i].fd >= 0)
 			continue;
 		port->watched[i].fd = fd;
+		port->clients[i].is_local = !host_is_public(&peer);
 		resp_parser_init(&port->clients[i].parser, REQUEST_BYTES_MAX,
 		    REQUEST_BYTES_MAX);
 		return;
 	}
 	(void)send_all(fd, slice_of_string(LOADING_ERROR));
 	close(fd);
+}
+
+/*
+ * A health check logs in, and then expects LOADING alone. No password can be
+ * verified yet, but this connection never gets access to anything.
+ */
+static void
+append_reply(const struct client *client, struct buffer *replies)
+{
+	struct slice command = client->parser.arguments[0];
+
+	if (slice_is_word(command, "info"))
+		resp_write_bulk_string(
+		    replies, "# Persistence\r\nloading:1\r\n");
+	else if (client->is_local && slice_is_word(command, "auth"))
+		buffer_printf(replies, "+OK\r\n");
+	else
+		buffer_printf(replies, LOADING_ERROR);
 }
 
 /* Returns false if the connection must be closed. */
@@ -75,10 +99,8 @@ serve_client(struct client *client, int fd)
 
 		parsed = resp_parser_next(&client->parser, input.data,
 		    input.size, &consumed, &wanted, &ignored);
-		if (parsed == RESP_PARSED_COMMAND &&
-		    slice_is_word(client->parser.arguments[0], "info"))
-			resp_write_bulk_string(
-			    &replies, "# Persistence\r\nloading:1\r\n");
+		if (parsed == RESP_PARSED_COMMAND)
+			append_reply(client, &replies);
 		else if (parsed != RESP_PARSED_MORE)
 			buffer_append_slice(
 			    &replies, slice_of_string(LOADING_ERROR));

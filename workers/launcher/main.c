@@ -30,6 +30,7 @@
 #include "common/log/log.h"
 #include "common/log/streams.h"
 #include "common/os/path.h"
+#include "common/os/replaced_name.h"
 #include "common/revision/revision.h"
 #include "common/store/store_layout.h"
 #include "common/protocols/resp/redis_version.h"
@@ -46,6 +47,7 @@
 #include "supervisor/resources/listen.h"
 
 #define STORE "kvstore"
+#define DEFAULT_SAVE_RULES "3600 1 300 100 60 10000"
 
 /* Redis can run without writing, but a node stores every write. */
 static enum status
@@ -117,6 +119,24 @@ disable_port_if_in_use(struct config *config, enum config_key key)
 	    STATUS_OK);
 }
 
+/*
+ * Redis's default rules cost disk space and time at each stop. So they apply
+ * only where a job may rely on them: on a volume that has had an RDB file.
+ */
+static bool
+needs_default_rules(const struct translation *translation)
+{
+	char kept[PATH_BYTES_MAX];
+
+	snprintf(kept, sizeof(kept), REPLACED_NAME_FORMAT,
+	    translation->rdb_name, 1u);
+	return translation->saving == SAVING_BY_DEFAULT &&
+	    translation->config.values[CONFIG_RDB_RULES].origin ==
+	    CONFIG_FROM_DEFAULT &&
+	    !translation_disables_import(translation) &&
+	    (path_exists(translation->rdb_name) || path_exists(kept));
+}
+
 /* KVSTORE_BACKUP_RDB_FILE overrides the file that `dbfilename` names. */
 static enum status
 enable_saves(struct translation *translation, struct error *err)
@@ -131,6 +151,10 @@ enable_saves(struct translation *translation, struct error *err)
 		return STATUS_OK;
 	if (name[0] != '/' && getcwd(directory, sizeof(directory)) == NULL)
 		return error_set_errno(err, errno, "find the path of dir");
+	if (needs_default_rules(translation) &&
+	    config_set(config, CONFIG_RDB_RULES, DEFAULT_SAVE_RULES,
+		CONFIG_FROM_FILE, "save", err) != STATUS_OK)
+		return err->code;
 	if (config_is(config, CONFIG_RDB_RULES, "none") && path_exists(name))
 		log_event(LOG_WARN, "rdb_not_updated",
 		    "file=%s text=\"only SAVE and BGSAVE update this file; if "
@@ -195,6 +219,7 @@ detach_and_prepare(struct translation *translation, const struct users *users,
 		return err->code;
 	companion->transport = name_transport(&translation->config);
 	companion->users = stored_users_describe(users);
+	stale_files_find(translation, &companion->stale_files);
 	snprintf(companion->pid_file, sizeof(companion->pid_file), "%s",
 	    translation->pid_file);
 	return STATUS_OK;

@@ -314,14 +314,18 @@ join_save_rules(const struct directives *directives, char out[TEXT_BYTES])
 	out[size] = '\0';
 }
 
-static void
+static enum saving
 translate_save_rules(struct translator *translator)
 {
 	char rules[TEXT_BYTES];
 
+	if (find_last(translator->directives, "save") == NULL)
+		return SAVING_BY_DEFAULT;
 	join_save_rules(translator->directives, rules);
-	if (rules[0] != '\0')
-		set_setting(translator, CONFIG_RDB_RULES, rules, "save");
+	if (rules[0] == '\0')
+		return SAVING_DISABLED;
+	set_setting(translator, CONFIG_RDB_RULES, rules, "save");
+	return SAVING_BY_RULES;
 }
 
 enum status
@@ -370,8 +374,14 @@ translation_init(struct translation *translation,
 	copy_option(&translator, "timeout", CONFIG_TCP_IDLE_TIMEOUT, "s");
 	copy_option(&translator, "unixsocket", CONFIG_TCP_SOCKET, "");
 	translate_socket_mode(&translator);
-	translate_save_rules(&translator);
+	translation->saving = translate_save_rules(&translator);
 	return error_copy(err, &translator.failure);
+}
+
+bool
+translation_disables_import(const struct translation *translation)
+{
+	return strcmp(translation->import_choice, "no") == 0;
 }
 
 void

@@ -14,6 +14,13 @@
 #include "config/config.h"
 #include "workers/launcher/directives.h"
 
+/* What the option `save` says. */
+enum saving {
+	SAVING_BY_DEFAULT, /* it is absent */
+	SAVING_BY_RULES,
+	SAVING_DISABLED,
+};
+
 struct translation {
 	struct config config; /* translated settings are CONFIG_FROM_FILE */
 	const char *directory;
@@ -25,6 +32,7 @@ struct translation {
 	const char *acl_file; /* "" if there is none */
 	const char *pid_file; /* likewise */
 	const char *log_file; /* likewise; only for a daemon */
+	enum saving saving;
 	bool is_daemon;
 	bool prefers_aof;
 	bool is_protected; /* false after 'protected-mode no' */
@@ -36,6 +44,9 @@ struct translation {
 enum status translation_init(struct translation *translation,
     const struct directives *directives, struct error *err) MUST_CHECK;
 void translation_deinit(struct translation *translation);
+
+/* Returns true after KVSTORE_IMPORT=no. */
+bool translation_disables_import(const struct translation *translation);
 
 /* Logs each ignored option once. Needs a successful translation_init(). */
 void translation_log_ignored(

@@ -57,12 +57,6 @@ is_chosen(const struct volume *volume, const char *word)
 		   format_choice(volume, word, choice)) == 0;
 }
 
-static bool
-is_import_disabled(const struct volume *volume)
-{
-	return strcmp(volume->translation->import_choice, "no") == 0;
-}
-
 /* Returns the source that KVSTORE_IMPORT names, or SOURCE_KINDS. */
 static enum source_kind
 find_chosen_source(const struct volume *volume)
@@ -369,7 +363,7 @@ create_store(struct volume *volume, struct error *err)
 	if (redis_files_read(volume->translation, NULL, false, volume->sources,
 		err) != STATUS_OK)
 		return err->code;
-	return is_import_disabled(volume)
+	return translation_disables_import(volume->translation)
 	    ? create_empty_store(volume, err)
 	    : import_source(volume, find_chosen_source(volume), err);
 }
@@ -438,7 +432,8 @@ replace_damaged_store(struct volume *volume, struct error *err)
 	if (chosen != SOURCE_KINDS)
 		return import_source(volume, chosen, err);
 	if (!store_check_is_copy(volume->store, volume->record) ||
-	    !has_own_dump(volume) || is_import_disabled(volume))
+	    !has_own_dump(volume) ||
+	    translation_disables_import(volume->translation))
 		return refuse_damaged_store(volume, err);
 	log_event(LOG_WARN, "copy_torn",
 	    "file=%s text=\"this volume is a copy, and its store is damaged, "

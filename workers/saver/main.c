@@ -54,6 +54,8 @@ struct saver {
 	uint64_t saved_ms; /* the end of the last good save, or the start */
 	uint64_t resume_ms; /* no rule applies before */
 	uint64_t stop_deadline_ms; /* 0: the worker is not stopping */
+	/* Of an own file, until the first save: a kill postpones no rule. */
+	uint64_t age_at_start_ms;
 	bool needs_final_save;
 	struct save_clients *clients;
 	struct loop_task start;
@@ -158,6 +160,7 @@ finish_save(struct executor_job *job)
 		is_saved ? 0 : PAUSE_AFTER_FAILURE_MS);
 	if (is_saved) {
 		saver->saved_ms = now_ms;
+		saver->age_at_start_ms = 0;
 		saver->state.created_s = saver->dump.created_s;
 		saver->state.duration_ms = duration_ms;
 		saver->state.save_count++;
@@ -234,8 +237,9 @@ apply_rules(struct saver *saver)
 	uint64_t now_ms = get_now_ms(saver);
 
 	if (changes > 0 && now_ms >= saver->resume_ms &&
-	    save_rules_are_due(
-		saver->rules, (now_ms - saver->saved_ms) / 1000, changes))
+	    save_rules_are_due(saver->rules,
+		(saver->age_at_start_ms + now_ms - saver->saved_ms) / 1000,
+		changes))
 		save_clients_schedule(saver->clients);
 	loop_timer_start(saver->timer, RULES_INTERVAL_MS);
 }
@@ -277,6 +281,19 @@ on_stop(void *context, struct worker *worker)
 	loop_timer_start(saver->timer, 0);
 }
 
+/* Returns 0 unless the file is the last save. */
+static uint64_t
+find_file_age_ms(const struct saver *saver)
+{
+	uint64_t file_ms = save_file_ms(saver->dump.path);
+	uint64_t now_ms = clock_wall_ms(&clock_system);
+
+	return file_ms != 0 && file_ms == saver->state.file_ms &&
+		file_ms < now_ms
+	    ? now_ms - file_ms
+	    : 0;
+}
+
 static enum status
 on_start(void *context, struct worker *worker, struct error *err)
 {
@@ -313,6 +330,7 @@ on_start(void *context, struct worker *worker, struct error *err)
 	dump_file_discard(&saver->dump);
 	saver->state = save_state_read(
 	    saver->runtime_directory, saver->dump.data_directory);
+	saver->age_at_start_ms = find_file_age_ms(saver);
 	if (publish_phase(saver,
 		saver->state.phase == SAVE_SUCCEEDED ? SAVE_SUCCEEDED
 						     : SAVE_FAILED,

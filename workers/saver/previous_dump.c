@@ -1,12 +1,12 @@
 #include "workers/saver/previous_dump.h"
 
-#include <stdio.h>
 #include <sys/stat.h>
 
 #include "common/base/mem.h"
 #include "common/log/log.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
+#include "common/os/replaced_name.h"
 #include "common/protocols/rdb/rdb_file.h"
 #include "common/protocols/rdb/type_rdb.h"
 
@@ -82,8 +82,8 @@ previous_dump_is_for_valkey(const char *path, bool fallback)
 	return is_for_valkey;
 }
 
-static bool
-is_superseded(const char *path, const char *store_id, uint64_t created_s)
+bool
+previous_dump_is_own(const char *path, const char *store_id, uint64_t created_s)
 {
 	struct header *header = read_header(path);
 	const struct rdb_file *rdb = &header->rdb;
@@ -102,13 +102,11 @@ previous_dump_keep(const char *path, const char *store_id, uint64_t created_s,
 	struct file_system *fs = file_system_real();
 	char directory[PATH_BYTES_MAX];
 	char kept[PATH_BYTES_MAX];
-	unsigned number = 1;
 
-	if (!has_contents(path) || is_superseded(path, store_id, created_s))
+	if (!has_contents(path) ||
+	    previous_dump_is_own(path, store_id, created_s))
 		return STATUS_OK;
-	do
-		snprintf(kept, sizeof(kept), "%s.replaced-%u", path, number++);
-	while (path_exists(kept));
+	replaced_name_find(kept, path);
 	/* Linux may refuse a link to another user's file. */
 	if (path_link(fs, path, kept, err) != STATUS_OK &&
 	    path_rename(fs, path, kept, err) != STATUS_OK)

@@ -14,9 +14,13 @@
 bool previous_dump_is_for_valkey(const char *path, bool fallback);
 
 /*
- * Durably gives the file the name PATH.replaced-N, unless it is an export of
- * the store, or its last save, which has the field ctime `created_s`.
+ * Returns true if the file is an export of the store, or its last save, which
+ * has the field ctime `created_s`.
  */
+bool previous_dump_is_own(
+    const char *path, const char *store_id, uint64_t created_s);
+
+/* Durably gives any other file the name PATH.replaced-N. */
 enum status previous_dump_keep(const char *path, const char *store_id,
     uint64_t created_s, struct error *err) MUST_CHECK;
 

@@ -82,7 +82,7 @@ class Launcher(unittest.TestCase):
 
     def start(self, *arguments, password=None, **variables):
         self.launch(*arguments, **variables)
-        self.wait_for(lambda: self.ping() not in (None, "LOADING"))
+        self.wait_for(lambda: "Ready to accept connections" in self.log())
         return self.connect(password)
 
     def stop(self):
@@ -90,6 +90,11 @@ class Launcher(unittest.TestCase):
         self.assertEqual(self.process.wait(PATIENCE), 0, self.log())
         for complaint in COMPLAINTS:
             self.assertNotIn(complaint, self.log())
+
+    def wait_until_the_port_is_closed(self):
+        deadline = time.monotonic() + PATIENCE
+        while self.ping() is not None:
+            self.assertLess(time.monotonic(), deadline)
 
     def refuse(self, *arguments: str, **variables: str) -> str:
         """Returns the log of a start that must exit with 78."""
