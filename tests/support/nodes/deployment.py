@@ -224,9 +224,10 @@ class Deployment:
                 detecting_silence("shard", *nodes):
             yield
 
-    def init(self) -> None:
+    def init(self, code: int = 0) -> None:
         self.kvctl_text("shard", "init",
                         *(shard.endpoint() for shard in self.shards[1:]),
+                        code=code,
                         program=(self.programs or PROGRAMS) + "/kvctl")
 
     def kvctl_options(self) -> list[str]:
