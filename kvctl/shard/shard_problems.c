@@ -138,7 +138,7 @@ check_nodes(const struct shard_link *link, json_t *out)
 	}
 }
 
-/* Returns true if the shard of `link` cannot reach that of `row`, which is up. */
+/* Returns true if both shards are up, but the first cannot reach the other. */
 static bool
 is_separated(const struct deployment *deployment, const struct shard_link *link,
     const struct shard_info *row)

@@ -298,7 +298,7 @@ wait_until_joined(struct deployment *deployment, unsigned number)
 	}
 }
 
-/* Such shards serve their keys, but exchange no messages, addresses or slots. */
+/* Such shards serve their keys, but exchange no messages or slots. */
 static void
 report_separation(
     const struct deployment *deployment, unsigned number, json_t *problems)

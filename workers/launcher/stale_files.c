@@ -6,11 +6,11 @@
 #include "common/log/log.h"
 #include "common/os/file.h"
 #include "common/os/replaced_name.h"
+#include "common/protocols/rdb/previous_dump.h"
 #include "common/protocols/workers/save_state.h"
 #include "common/store/store_identity.h"
 #include "workers/launcher/file_digest.h"
 #include "workers/launcher/redis_files.h"
-#include "workers/saver/previous_dump.h"
 
 static bool
 is_regular_file(const char *name)

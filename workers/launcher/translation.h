@@ -14,7 +14,7 @@
 #include "config/config.h"
 #include "workers/launcher/directives.h"
 
-/* What the option `save` says. */
+/* The meaning of the option `save`. */
 enum saving {
 	SAVING_BY_DEFAULT, /* it is absent */
 	SAVING_BY_RULES,

@@ -9,11 +9,11 @@
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "common/os/path.h"
+#include "common/protocols/rdb/previous_dump.h"
 #include "common/os/sleep.h"
 #include "common/engine/quota/usage_page.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
-#include "workers/saver/previous_dump.h"
 
 /* One sync of the whole file would delay the syncs of the journal. */
 #define SYNC_INTERVAL_BYTES (8u << 20)

@@ -27,11 +27,11 @@
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "common/os/path.h"
+#include "common/protocols/rdb/previous_dump.h"
 #include "common/engine/quota/usage_page.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
 #include "workers/saver/dump_file.h"
-#include "workers/saver/previous_dump.h"
 #include "workers/saver/save_clients.h"
 #include "workers/saver/store_dump.h"
 

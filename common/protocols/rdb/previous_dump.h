@@ -2,8 +2,8 @@
  * previous_dump - inspects the file that a save is about to replace, and keeps
  * it if it may have data that the store lacks.
  */
-#ifndef WORKERS_SAVER_PREVIOUS_DUMP_H
-#define WORKERS_SAVER_PREVIOUS_DUMP_H
+#ifndef COMMON_PROTOCOLS_RDB_PREVIOUS_DUMP_H
+#define COMMON_PROTOCOLS_RDB_PREVIOUS_DUMP_H
 
 #include <stdbool.h>
 #include <stdint.h>

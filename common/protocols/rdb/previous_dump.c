@@ -1,4 +1,4 @@
-#include "workers/saver/previous_dump.h"
+#include "common/protocols/rdb/previous_dump.h"
 
 #include <sys/stat.h>
 
