@@ -6,6 +6,7 @@
 #include "common/os/clock.h"
 #include "common/os/sleep.h"
 #include "common/client/moment.h"
+#include "kvctl/connect/advice.h"
 #include "kvctl/connect/stored_indexes.h"
 
 /* A row has this problem until a sharder has tried the shard's addresses. */
@@ -105,7 +106,8 @@ shard_joining_await_contact(struct shard_link *links, size_t count)
 			    shard_joining_is_marked(&map->shards[j]))
 				kvctl_warn(
 				    "shard %u has not contacted shard %u "
-				    "yet; see kvctl shard status",
-				    link->number, map->shards[j].table->shard);
+				    "yet; see %s",
+				    link->number, map->shards[j].table->shard,
+				    ADVICE("shard status"));
 	}
 }
