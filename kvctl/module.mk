@@ -71,7 +71,7 @@ $(call library,kvctl,\
     migrate/formats/import_dump.c migrate/formats/import_input.c \
     migrate/formats/import_item.c migrate/formats/import_json.c \
     migrate/formats/import_rdb.c migrate/formats/import_reader.c \
-    migrate/formats/import_rows.c migrate/formats/long_line.c \
+    migrate/formats/long_line.c \
     migrate/import/import_aof.c migrate/import/import_finish.c \
     migrate/import/import_redis.c migrate/import/import_scan.c \
     migrate/import/import_sources.c \
@@ -86,7 +86,10 @@ $(call library,kvctl,\
     migrate/live/redis_check.c migrate/live/source_check.c \
     migrate/live/source_settings.c migrate/live/source_setup.c \
     migrate/live/source_users.c \
+    migrate/loader/command_file.c migrate/loader/command_targets.c \
+    migrate/loader/command_writer.c \
     migrate/loader/import_documents.c migrate/loader/import_indexes.c \
+    migrate/loader/import_options.c \
     migrate/loader/import_position.c migrate/loader/import_replace.c \
     migrate/loader/import_run.c migrate/loader/import_targets.c \
     migrate/source/cluster_layout.c migrate/source/redis_connect.c \

@@ -45,7 +45,12 @@ redis_login_take(const struct arguments *arguments, const char *url,
 	out->tls.key = options[OPTION_REDIS_KEY] != NULL
 	    ? options[OPTION_REDIS_KEY]
 	    : options[OPTION_REDIS_CERTIFICATE];
-	if (take_password(options[OPTION_REDIS_PASSWORD_FILE], out, err) ==
+	if (!out->is_tls &&
+	    (out->tls.authority != NULL || out->tls.key != NULL))
+		error_set(err, STATUS_INVALID,
+		    "--redis-authority, --redis-certificate and --redis-key "
+		    "need a URL with TLS, such as rediss://HOST");
+	else if (take_password(options[OPTION_REDIS_PASSWORD_FILE], out, err) ==
 	    STATUS_OK)
 		return STATUS_OK;
 	redis_address_deinit(out);

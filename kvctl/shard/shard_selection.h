@@ -21,7 +21,7 @@ struct selected_shard {
 	struct kvctl kvctl; /* its node is this shard */
 	/* 0: there is no choice of shards, and requests are not LOCAL. */
 	unsigned number;
-	const struct slot_table *table; /* NULL with the number 0 */
+	struct slot_table *table; /* NULL with the number 0 */
 };
 
 struct shard_selection {

@@ -17,11 +17,7 @@ note(struct buffer *seen, enum import_found found,
 	}
 	CHECK(request->key.size >= 1 && request->key.size <= KEY_BYTES_MAX);
 	CHECK(request->value.size <= VALUE_BYTES_MAX);
-	/* A change of an index is not a write, and has no frame. */
-	if (request->opcode == 0)
-		buffer_append_slice(seen, request->value);
-	else
-		frame_request_encode(seen, request);
+	frame_request_encode(seen, request);
 }
 
 /*

@@ -2,100 +2,36 @@
 
 #include <ctype.h>
 
+#include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
 #include "common/codec/json_text.h"
-#include "common/base/limits.h"
-#include "common/engine/document/document_compact.h"
-#include "common/engine/types/opaque.h"
-#include "common/engine/types/value_module.h"
 #include "common/protocols/access/command_set.h"
-#include "common/protocols/binary/frame_format.h"
-#include "common/protocols/binary/frame_request.h"
+#include "kvctl/migrate/indexes/index_changes.h"
+#include "kvctl/migrate/target/key_range.h"
 
-#define MS_PER_S 1000
 #define NAME_BYTES_MAX 32
 
-/* A value that is too long is to be said with its size. */
+/* The node names the size of a value that is too long. */
 #define BULK_BYTES_MAX (2 * VALUE_BYTES_MAX)
 #define REQUEST_BYTES_MAX (64u << 20)
 
-/* The unit of a time argument. */
-enum unit {
-	UNIT_S,
-	UNIT_MS,
-	UNIT_AT_S, /* since 1970 */
-	UNIT_AT_MS,
+/* In the order of command_set_find(). A negative one is a minimum. */
+static const int arities[] = {
+#define RESP_COMMAND(name, handler, arity, ...) arity,
+#include "common/protocols/commands/redis_commands.def"
 };
 
-enum shape {
-	SHAPE_SET, /* key value [option]... */
-	SHAPE_SET_FOR, /* key time value */
-	SHAPE_SET_MANY, /* key value [key value]... */
-	SHAPE_SET_DOCUMENT, /* key path document */
-	SHAPE_DELETE, /* key... */
-	SHAPE_EXPIRE, /* key time [condition] */
-	SHAPE_PERSIST, /* key */
-	SHAPE_SELECT, /* database */
-	SHAPE_NOTHING,
-};
-
-static const struct command {
-	const char *name;
-	enum shape shape;
-	enum unit unit;
-	uint32_t least; /* arguments, with the name */
-	uint32_t most;
-	uint8_t flags;
-} commands_known[] = {
-    {"set", SHAPE_SET, UNIT_S, 3, 9, 0},
-    {"setnx", SHAPE_SET, UNIT_S, 3, 3, FRAME_IF_ABSENT},
-    {"getset", SHAPE_SET, UNIT_S, 3, 3, 0},
-    {"setex", SHAPE_SET_FOR, UNIT_S, 4, 4, 0},
-    {"psetex", SHAPE_SET_FOR, UNIT_MS, 4, 4, 0},
-    {"mset", SHAPE_SET_MANY, UNIT_S, 3, RESP_ARGUMENTS_MAX, 0},
-    {"json.set", SHAPE_SET_DOCUMENT, UNIT_S, 4, 4, FRAME_OPAQUE},
-    {"del", SHAPE_DELETE, UNIT_S, 2, RESP_ARGUMENTS_MAX, 0},
-    {"unlink", SHAPE_DELETE, UNIT_S, 2, RESP_ARGUMENTS_MAX, 0},
-    {"expire", SHAPE_EXPIRE, UNIT_S, 3, 4, 0},
-    {"pexpire", SHAPE_EXPIRE, UNIT_MS, 3, 4, 0},
-    {"expireat", SHAPE_EXPIRE, UNIT_AT_S, 3, 4, 0},
-    {"pexpireat", SHAPE_EXPIRE, UNIT_AT_MS, 3, 4, 0},
-    {"persist", SHAPE_PERSIST, UNIT_S, 2, 2, 0},
-    {"select", SHAPE_SELECT, UNIT_S, 2, 2, 0},
-    {"multi", SHAPE_NOTHING, UNIT_S, 1, 1, 0},
-    {"exec", SHAPE_NOTHING, UNIT_S, 1, 1, 0},
-    {"ping", SHAPE_NOTHING, UNIT_S, 1, 2, 0},
-    {"echo", SHAPE_NOTHING, UNIT_S, 2, 2, 0},
-};
-
-/* The options after the required arguments of SET or EXPIRE. */
-static const struct option {
-	const char *name;
-	enum shape shape;
-	uint8_t flag;
-	bool has_time;
-	enum unit unit;
-} options_known[] = {
-    {"nx", SHAPE_SET, FRAME_IF_ABSENT, false, UNIT_S},
-    {"xx", SHAPE_SET, FRAME_IF_PRESENT, false, UNIT_S},
-    {"keepttl", SHAPE_SET, FRAME_KEEP_TTL, false, UNIT_S},
-    {"get", SHAPE_SET, 0, false, UNIT_S},
-    {"ex", SHAPE_SET, 0, true, UNIT_S},
-    {"px", SHAPE_SET, 0, true, UNIT_MS},
-    {"exat", SHAPE_SET, 0, true, UNIT_AT_S},
-    {"pxat", SHAPE_SET, 0, true, UNIT_AT_MS},
-    {"nx", SHAPE_EXPIRE, FRAME_IF_NO_TTL, false, UNIT_S},
-    {"xx", SHAPE_EXPIRE, FRAME_IF_TTL, false, UNIT_S},
-    {"gt", SHAPE_EXPIRE, FRAME_IF_LATER, false, UNIT_S},
-    {"lt", SHAPE_EXPIRE, FRAME_IF_SOONER, false, UNIT_S},
-};
+/* They would change the connection on which the import's own commands run. */
+#define OF_CONNECTION                                                       \
+	"AUTH HELLO RESET CLIENT MONITOR SYNC REPLCONF SHUTDOWN SUBSCRIBE " \
+	"PSUBSCRIBE SSUBSCRIBE UNSUBSCRIBE PUNSUBSCRIBE SUNSUBSCRIBE"
 
 void
-import_commands_init(struct import_commands *commands, uint64_t now_ms)
+import_commands_init(struct import_commands *commands)
 {
-	*commands = (struct import_commands){.now_ms = now_ms};
+	*commands = (struct import_commands){0};
 	resp_parser_init(&commands->parser, BULK_BYTES_MAX, REQUEST_BYTES_MAX);
 }
 
@@ -103,9 +39,6 @@ void
 import_commands_deinit(struct import_commands *commands)
 {
 	resp_parser_deinit(&commands->parser);
-	import_rows_deinit(&commands->rows);
-	buffer_deinit(&commands->document);
-	index_changes_deinit(&commands->index_change);
 }
 
 int
@@ -120,244 +53,138 @@ import_command_find(struct slice name)
 	return command_set_find(slice_of(lower, name.size));
 }
 
-/* NULL, and what else may be done with it, if there is no such command. */
-static const struct command *
-find_command(struct slice name, struct error *err)
+static bool
+is_named(const struct import_command *command, const char *names)
 {
-	int number = import_command_find(name);
-	for (size_t i = 0;
-	     i < sizeof(commands_known) / sizeof(commands_known[0]); i++)
-		if (slice_is_word(name, commands_known[i].name))
-			return &commands_known[i];
-	if (number < 0)
-		error_set(err, STATUS_INVALID, "unknown command %.*s",
-		    TEXT_SHOWN(name, NAME_BYTES_MAX));
-	else if ((unsigned)number >= command_set_served())
-		error_set(err, STATUS_INVALID, "the node does not support %.*s",
-		    TEXT_SHOWN(name, NAME_BYTES_MAX));
-	else
-		error_set(err, STATUS_INVALID,
-		    "%.*s is not allowed: this format takes only repeatable "
-		    "commands that set, delete and expire keys; --format aof "
-		    "applies any command",
-		    TEXT_SHOWN(name, NAME_BYTES_MAX));
-	return NULL;
+	return command_names_have(names, command->words[0]);
 }
 
-/* The moment that a time among the arguments means becomes the deadline. */
-static enum status
-take_time(const struct import_commands *commands, struct slice text,
-    enum unit unit, struct frame_request *out, struct error *err)
-{
-	bool is_absolute_time = unit == UNIT_AT_S || unit == UNIT_AT_MS;
-	int64_t limit =
-	    (int64_t)(is_absolute_time ? TIME_MS_MAX : FRAME_TTL_MS_MAX);
-	int64_t time;
-
-	if (!decimal_parse(text, &time) ||
-	    (time <= 0 && out->opcode == FRAME_OPCODE_PUT))
-		return error_set(err, STATUS_INVALID,
-		    "the time must be an integer%s",
-		    out->opcode == FRAME_OPCODE_PUT ? " of at least 1" : "");
-	if (time < -(int64_t)FRAME_TTL_MS_MAX)
-		time = -(int64_t)FRAME_TTL_MS_MAX;
-	else if (time > limit)
-		time = limit;
-	if (unit == UNIT_S || unit == UNIT_AT_S)
-		time = time > limit / MS_PER_S ? limit : time * MS_PER_S;
-	if (!is_absolute_time)
-		time += (int64_t)commands->now_ms;
-	/* One in the past deletes the key, as it does in Redis. */
-	import_set_deadline(out, time > 0 ? (uint64_t)time : 1);
-	return STATUS_OK;
-}
-
-/* Takes the arguments from number `at` on. */
-static enum status
-take_options(const struct import_commands *commands, enum shape shape,
-    uint32_t at, struct frame_request *out, struct error *err)
-{
-	const struct resp_parser *parser = &commands->parser;
-
-	while (at < parser->count) {
-		struct slice word = parser->arguments[at++];
-		const struct option *option = NULL;
-
-		for (size_t i = 0;
-		     i < sizeof(options_known) / sizeof(options_known[0]); i++)
-			if (options_known[i].shape == shape &&
-			    slice_is_word(word, options_known[i].name))
-				option = &options_known[i];
-		if (option == NULL || (option->has_time && at == parser->count))
-			return error_set(err, STATUS_INVALID,
-			    "%.*s is not a valid option, or lacks its time; "
-			    "quote a value that contains spaces",
-			    TEXT_SHOWN(word, 40));
-		out->flags |= option->flag;
-		if (option->has_time &&
-		    take_time(commands, parser->arguments[at++], option->unit,
-			out, err) != STATUS_OK)
-			return err->code;
-	}
-	return STATUS_OK;
-}
-
-static enum status
-take_document(struct import_commands *commands, struct frame_request *out,
-    struct error *err)
-{
-	const struct slice *arguments = commands->parser.arguments;
-	struct buffer *value = &commands->document;
-
-	if (!slice_is_word(arguments[2], "$") &&
-	    !slice_is_word(arguments[2], "."))
-		return error_set(err, STATUS_INVALID,
-		    "this format takes JSON.SET only with the path $; --format "
-		    "aof applies any command");
-	buffer_clear(value, SIZE_MAX);
-	opaque_begin(value, (enum value_type)VALUE_JSON);
-	if (document_compact(arguments[3], value, err) != STATUS_OK)
-		return err->code;
-	out->value = buffer_slice(value);
-	return STATUS_OK;
-}
-
-/* The write of a command on one key, or of one key of several. */
-static enum status
-take_write(struct import_commands *commands, const struct command *command,
-    struct frame_request *out, struct error *err)
-{
-	const struct slice *arguments = commands->parser.arguments;
-	uint32_t at = commands->next;
-
-	*out = (struct frame_request){.opcode = FRAME_OPCODE_PUT,
-	    .flags = command->flags,
-	    .database = commands->database,
-	    .key = arguments[at]};
-	switch (command->shape) {
-	case SHAPE_SET:
-		out->value = arguments[2];
-		return take_options(commands, SHAPE_SET, 3, out, err);
-	case SHAPE_SET_FOR:
-		out->value = arguments[3];
-		return take_time(
-		    commands, arguments[2], command->unit, out, err);
-	case SHAPE_SET_MANY:
-		out->value = arguments[at + 1];
-		return STATUS_OK;
-	case SHAPE_SET_DOCUMENT:
-		return take_document(commands, out, err);
-	case SHAPE_EXPIRE:
-		out->opcode = FRAME_OPCODE_EXPIRE;
-		if (take_time(commands, arguments[2], command->unit, out,
-			err) != STATUS_OK)
-			return err->code;
-		return take_options(commands, SHAPE_EXPIRE, 3, out, err);
-	case SHAPE_PERSIST:
-		out->opcode = FRAME_OPCODE_PERSIST;
-		return STATUS_OK;
-	default:
-		out->opcode = FRAME_OPCODE_DELETE;
-		return STATUS_OK;
-	}
-}
-
-static void
-finish(struct import_commands *commands, struct import_text *text)
-{
-	text->rest = text_behind(text->rest, commands->size);
-	commands->next = 0;
-}
-
-/* Takes a command that adds elements to what its key gets as a whole. */
 static enum import_found
-take_row(struct import_commands *commands, struct import_text *text,
-    struct error *err)
+refuse(const struct import_command *command, enum import_found found,
+    const char *reason, struct error *err)
 {
-	enum status status =
-	    import_rows_add(&commands->rows, commands->database,
-		commands->parser.arguments, commands->parser.count, err);
-
-	finish(commands, text);
-	return status == STATUS_OK ? IMPORT_NOTHING : IMPORT_WRONG;
-}
-
-/* Takes the command that the parser has, or the next one of its keys. */
-static enum import_found
-take_single(struct import_commands *commands, struct import_text *text,
-    struct frame_request *out, struct error *err)
-{
-	const struct resp_parser *parser = &commands->parser;
-	const struct command *command = find_command(parser->arguments[0], err);
-	enum import_found found = IMPORT_WRONG;
-	enum shape shape;
-	uint32_t step;
-
-	if (command == NULL) {
-		finish(commands, text);
-		return found;
-	}
-	shape = command->shape;
-	step = shape == SHAPE_SET_MANY ? 2 : 1;
-	if (parser->count < command->least || parser->count > command->most ||
-	    (step == 2 && parser->count % 2 == 0)) {
-		error_set(err, STATUS_INVALID,
-		    "wrong number of arguments for %s; quote a value that "
-		    "contains spaces",
-		    command->name);
-	} else if (shape == SHAPE_NOTHING) {
-		found = IMPORT_NOTHING;
-	} else if (shape == SHAPE_SELECT) {
-		/* If it fails, what follows would go to another database. */
-		found = import_set_database(out, parser->arguments[1], err) ==
-			STATUS_OK
-		    ? IMPORT_NOTHING
-		    : IMPORT_BROKEN;
-		if (found == IMPORT_NOTHING)
-			commands->database = out->database;
-	} else {
-		if (take_write(commands, command, out, err) == STATUS_OK &&
-		    import_check(out, err) == STATUS_OK)
-			found = IMPORT_ITEM;
-		commands->next += step;
-		if ((step == 2 || shape == SHAPE_DELETE) &&
-		    commands->next < parser->count)
-			return found;
-	}
-	finish(commands, text);
+	error_set(err, STATUS_INVALID, "%.*s %s",
+	    TEXT_SHOWN(command->words[0], NAME_BYTES_MAX), reason);
 	return found;
 }
 
 static enum import_found
-take_index_change(struct import_commands *commands, struct import_text *text,
-    struct frame_request *out)
+check_syntax(const struct import_command *command, struct error *err)
 {
-	index_changes_add(&commands->index_change,
-	    (struct index_change){commands->database,
-		commands->parser.arguments, commands->parser.count});
-	*out = (struct frame_request){.key = commands->parser.arguments[0],
-	    .value = buffer_slice(&commands->index_change.queued)};
-	finish(commands, text);
+	int number = import_command_find(command->words[0]);
+	int count = (int)command->count;
+
+	if (number < 0 ||
+	    memchr(command->words[0].data, '|', command->words[0].size) != NULL)
+		return refuse(
+		    command, IMPORT_WRONG, "is an unknown command", err);
+	if ((unsigned)number >= command_set_served())
+		return refuse(
+		    command, IMPORT_WRONG, "is not supported by the node", err);
+	if (arities[number] >= 0 ? count != arities[number]
+				 : count < -arities[number])
+		return refuse(command, IMPORT_WRONG,
+		    "has the wrong number of arguments; quote a value that "
+		    "contains spaces",
+		    err);
 	return IMPORT_ITEM;
 }
 
-/* Writes the accumulated data before it consumes another command. */
-static enum import_found
-take_command(struct import_commands *commands, struct import_text *text,
-    struct frame_request *out, struct error *err)
+/* Conditions, counters and appends depend on what the first run has left. */
+static bool
+is_repeatable(const struct import_command *command)
 {
-	const struct resp_parser *parser = &commands->parser;
+	const struct slice *words = command->words;
 
-	if (!import_rows_continues(&commands->rows, commands->database,
-		parser->arguments, parser->count) &&
-	    import_rows_take(&commands->rows, out))
-		return import_check(out, err) == STATUS_OK ? IMPORT_ITEM
-							   : IMPORT_WRONG;
-	if (index_change_only_adds(parser->arguments, parser->count))
-		return take_index_change(commands, text, out);
-	return value_type_is_collection(import_rows_type(parser->arguments[0]))
-	    ? take_row(commands, text, err)
-	    : take_single(commands, text, out, err);
+	if (is_named(command, "SET"))
+		return command->count == 3 ||
+		    (command->count == 5 &&
+			command_names_have("EX PX EXAT PXAT", words[3]));
+	if (is_named(command, "ZADD"))
+		return !command_names_have("NX XX GT LT CH INCR", words[2]);
+	if (is_named(command, "EXPIRE PEXPIRE EXPIREAT PEXPIREAT"))
+		return command->count == 3;
+	if (is_named(command, "JSON.SET"))
+		return command->count == 4 &&
+		    command_names_have("$ .", words[2]);
+	return is_named(command,
+		   "HSET HMSET SADD MSET SETEX PSETEX DEL UNLINK PERSIST") ||
+	    index_change_only_adds(words, command->count);
+}
+
+static bool
+has_no_effect(const struct import_command *command)
+{
+	return is_named(command, "PING ECHO UNWATCH ASKING READWRITE QUIT") ||
+	    (is_named(command, "HELLO") && command->count <= 2) ||
+	    (is_named(command, "CLIENT") &&
+		command_names_have("REPLY SETNAME SETINFO", command->words[1]));
+}
+
+static enum import_found
+take_select(struct import_command *command, struct error *err)
+{
+	int64_t number;
+
+	if (!decimal_parse(command->words[1], &number) || number < 0 ||
+	    number > DATABASE_MAX) {
+		error_set(err, STATUS_INVALID,
+		    "the database must be a number from 0 to %u", DATABASE_MAX);
+		return IMPORT_BROKEN;
+	}
+	command->kind = IMPORT_COMMAND_SELECT;
+	command->database = (uint8_t)number;
+	return IMPORT_ITEM;
+}
+
+/* Classifies a command that names no key. */
+static enum import_found
+take_keyless(struct import_commands *commands, struct import_command *out,
+    struct error *err)
+{
+	commands->has_quit = is_named(out, "QUIT");
+	if (has_no_effect(out))
+		return IMPORT_NOTHING;
+	if (is_named(out, OF_CONNECTION))
+		return refuse(out, IMPORT_WRONG,
+		    "is not allowed in a file; kvctl makes the connection, and "
+		    "logs in with --user",
+		    err);
+	if (is_named(out, "SELECT"))
+		return take_select(out, err);
+	if (is_named(out, "MULTI"))
+		out->kind = IMPORT_COMMAND_MULTI;
+	else if (is_named(out, "EXEC"))
+		out->kind = IMPORT_COMMAND_EXEC;
+	else if (is_named(out, "DISCARD"))
+		out->kind = IMPORT_COMMAND_DISCARD;
+	return IMPORT_ITEM;
+}
+
+/* Takes the command that the parser has. */
+static enum import_found
+take_command(struct import_commands *commands, struct import_command *out,
+    struct error *err)
+{
+	*out = (struct import_command){.words = commands->parser.arguments,
+	    .count = commands->parser.count};
+	if (commands->has_quit)
+		return refuse(out, IMPORT_BROKEN, "follows a QUIT", err);
+	if (is_named(out, "WATCH SWAPDB"))
+		return refuse(out, IMPORT_BROKEN,
+		    "is not allowed in a file, and the later commands depend "
+		    "on "
+		    "it",
+		    err);
+	/* After a failed SELECT, commands would go to another database. */
+	if (!index_change_is(out->words, out->count) &&
+	    check_syntax(out, err) != IMPORT_ITEM)
+		return is_named(out, "SELECT") ? IMPORT_BROKEN : IMPORT_WRONG;
+	out->is_repeatable = is_repeatable(out);
+	out->keys = command_find_keys(out->words, out->count);
+	return resp_keys_next(&out->keys, 0) != 0
+	    ? IMPORT_ITEM
+	    : take_keyless(commands, out, err);
 }
 
 /* Skips a line that is not a command, so that the next one is parsed. */
@@ -370,8 +197,8 @@ pass_over_line(struct import_commands *commands, struct import_text *text)
 		return IMPORT_BROKEN;
 	resp_parser_deinit(&commands->parser);
 	resp_parser_init(&commands->parser, BULK_BYTES_MAX, REQUEST_BYTES_MAX);
-	commands->size = (size_t)(end - text->rest.data) + 1;
-	finish(commands, text);
+	text->rest =
+	    text_behind(text->rest, (size_t)(end - text->rest.data) + 1);
 	return IMPORT_WRONG;
 }
 
@@ -416,16 +243,13 @@ pass_over_remark(struct import_text *text)
 
 enum import_found
 import_commands_next(struct import_commands *commands, struct import_text *text,
-    struct frame_request *out, struct error *err)
+    struct import_command *out, struct error *err)
 {
 	size_t consumed = 0;
 	size_t size;
 	size_t wanted;
 	enum resp_parsed parsed;
 
-	index_changes_deinit(&commands->index_change);
-	if (commands->next > 0)
-		return take_command(commands, text, out, err);
 	if (text->rest.size == 0)
 		return IMPORT_MORE;
 	if (text->rest.data[0] == '#')
@@ -436,13 +260,9 @@ import_commands_next(struct import_commands *commands, struct import_text *text,
 	    &commands->parser, text->rest.data, size, &consumed, &wanted, err);
 	if (parsed == RESP_PARSED_ERROR)
 		return pass_over_line(commands, text);
-	commands->size = consumed;
-	if (parsed == RESP_PARSED_COMMAND) {
-		commands->next = 1;
-		return take_command(commands, text, out, err);
-	}
-	if (consumed == 0)
+	if (parsed == RESP_PARSED_MORE && consumed == 0)
 		return import_cut(text, err);
-	finish(commands, text);
-	return IMPORT_NOTHING;
+	text->rest = text_behind(text->rest, consumed);
+	return parsed == RESP_PARSED_COMMAND ? take_command(commands, out, err)
+					     : IMPORT_NOTHING;
 }

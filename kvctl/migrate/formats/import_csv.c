@@ -205,8 +205,8 @@ set_columns(struct import_csv *csv, struct error *err)
 			    "key, value, ttl, deadline, deadline_ms and db. "
 			    "--key-column ignores others",
 			    TEXT_SHOWN(name, NAME_SHOWN_BYTES));
-		else if (picks_columns(&csv->options) &&
-		    field != IMPORT_IGNORED && repeats_name(csv, i))
+		else if (name.size > 0 && field != IMPORT_IGNORED &&
+		    repeats_name(csv, i))
 			error_set(err, STATUS_INVALID,
 			    "two columns have the name \"%.*s\"",
 			    TEXT_SHOWN(name, NAME_SHOWN_BYTES));

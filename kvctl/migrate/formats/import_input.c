@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #include "kvctl/connect/advice.h"
 
 #define COPY_BYTES (64u << 10)
+#define IDLE_MS 10
 
 enum status
 import_input_open(
@@ -76,6 +78,15 @@ import_input_read(struct import_input *input, uint8_t *bytes, size_t size,
 	if (!input->is_file && !input->is_rewound)
 		buffer_append(&input->head, bytes, *got);
 	return STATUS_OK;
+}
+
+bool
+import_input_is_idle(const struct import_input *input)
+{
+	struct pollfd readable = {.fd = input->fd, .events = POLLIN};
+
+	return buffer_size(&input->head) == 0 &&
+	    poll(&readable, 1, IDLE_MS) == 0;
 }
 
 void

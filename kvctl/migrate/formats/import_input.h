@@ -31,6 +31,9 @@ void import_input_close(struct import_input *input);
 enum status import_input_read(struct import_input *input, uint8_t *bytes,
     size_t size, size_t *got, struct error *err) MUST_CHECK;
 
+/* Returns true if a pipe has had no bytes to read for a moment. */
+bool import_input_is_idle(const struct import_input *input);
+
 /*
  * Returns to the start. A pipe can do so once, and keeps all that was read
  * before that in memory.

@@ -58,11 +58,8 @@ struct import_offset {
 	/* A value may take several writes. */
 	bool goes_on; /* it is of the same key as that before it */
 	bool has_more; /* more of this key will be found */
-	bool is_command; /* which means more than that there is an entry */
 	/* The item is not a write: its value is a function library's code. */
 	bool is_library;
-	/* Nor is this: its value is for index_changes_next(). */
-	bool is_index_change;
 };
 
 /* IMPORT_MORE, or IMPORT_BROKEN if the text ends in the middle of an item. */

@@ -48,6 +48,7 @@ struct import_reader {
 	struct import_csv csv;
 	struct import_dump dump;
 	struct import_commands commands;
+	struct import_command command; /* the last item of that format */
 	struct import_rdb *rdb; /* NULL: the file is none */
 	struct import_rdb_options rdb_options;
 };
@@ -120,7 +121,7 @@ import_reader_open(const char *path,
 	reader->own_input.is_rewound = true;
 	reader->form = options->form;
 	reader->encoding = options->encoding;
-	reader->next_line = 1;
+	reader->line = reader->next_line = 1;
 	reader->rdb_options = options->rdb;
 	reader->csv.options = options->csv;
 	reader->json.entry.now_ms = reader->csv.entry.now_ms =
@@ -136,7 +137,7 @@ import_reader_open(const char *path,
 	    .is_partial = options->is_partial,
 	    .has_key = options->rdb.has_key,
 	    .context = options->rdb.context};
-	import_commands_init(&reader->commands, options->rdb.now_ms);
+	import_commands_init(&reader->commands);
 	*out = reader;
 	return STATUS_OK;
 }
@@ -172,9 +173,6 @@ import_reader_place(const struct import_reader *reader)
 	if (reader->rdb != NULL)
 		place = import_rdb_place(reader->rdb);
 	place.read_bytes = reader->read_bytes - reader->mapped.rest.size;
-	place.is_command = reader->form == IMPORT_FORM_COMMANDS;
-	place.is_index_change =
-	    buffer_size(&reader->commands.index_change.queued) > 0;
 	return place;
 }
 
@@ -556,8 +554,8 @@ read_more(struct import_reader *reader, struct error *err)
 }
 
 static enum import_found
-read_command(struct import_reader *reader, struct import_text *text,
-    struct frame_request *out, struct error *err)
+read_command(
+    struct import_reader *reader, struct import_text *text, struct error *err)
 {
 	/*
 	 * Decoding would change the size of a value, but not its stated length.
@@ -569,7 +567,8 @@ read_command(struct import_reader *reader, struct import_text *text,
 		    "a RESP array contains bytes, not text; omit --encoding");
 		return IMPORT_BROKEN;
 	}
-	return import_commands_next(&reader->commands, text, out, err);
+	return import_commands_next(
+	    &reader->commands, text, &reader->command, err);
 }
 
 static enum import_found
@@ -594,6 +593,19 @@ import_reader_total_line(const struct import_reader *reader)
 	return reader->total_line;
 }
 
+bool
+import_reader_would_wait(const struct import_reader *reader)
+{
+	return text_skip_whitespace(current_text(reader)).size == 0 &&
+	    import_input_is_idle(reader->input);
+}
+
+unsigned
+import_reader_title_rows(const struct import_reader *reader)
+{
+	return reader->csv.delimiter != 0 ? reader->csv.rows_above : 0;
+}
+
 static enum import_found
 read_next(struct import_reader *reader, struct import_text *text,
     struct frame_request *out, struct error *err)
@@ -606,7 +618,7 @@ read_next(struct import_reader *reader, struct import_text *text,
 		reader->dump.is_consul = reader->form == IMPORT_FORM_CONSUL;
 		return import_dump_next(&reader->dump, text, out, err);
 	case IMPORT_FORM_COMMANDS:
-		return read_command(reader, text, out, err);
+		return read_command(reader, text, err);
 	default:
 		return read_csv_row(reader, text, out, err);
 	}
@@ -642,11 +654,9 @@ import_reader_next(
 {
 	enum import_form form = reader->form;
 
-	if (!reader->is_begun) {
-		reader->line = 1;
-		if (import_reader_detect(reader, &form, err) != STATUS_OK)
-			return IMPORT_BROKEN;
-	}
+	if (!reader->is_begun &&
+	    import_reader_detect(reader, &form, err) != STATUS_OK)
+		return IMPORT_BROKEN;
 	if (form == IMPORT_FORM_UNKNOWN)
 		return IMPORT_NOTHING;
 	for (;;) {
@@ -657,17 +667,13 @@ import_reader_next(
 			return import_rdb_next(reader->rdb, out, err);
 		if (reader->json.parts.has_more)
 			return import_json_next(&reader->json, &text, out, err);
-		if (reader->commands.next == 0)
-			drop_empty_lines(reader);
+		drop_empty_lines(reader);
 		reader->line = reader->next_line;
 		text.rest = current_text(reader);
 		if (text.rest.size > 0) {
 			found = read_next(reader, &text, out, err);
 			drop(reader, text.rest);
 		}
-		if (found == IMPORT_MORE && reader->is_whole &&
-		    import_rows_take(&reader->commands.rows, out))
-			return IMPORT_ITEM;
 		if (found == IMPORT_MORE)
 			found = read_more(reader, err);
 		else if (found == IMPORT_NOTHING)
@@ -679,4 +685,15 @@ import_reader_next(
 		if (found != IMPORT_MORE)
 			return found;
 	}
+}
+
+enum import_found
+import_reader_next_command(
+    struct import_reader *reader, struct import_command *out, struct error *err)
+{
+	struct frame_request unused;
+	enum import_found found = import_reader_next(reader, &unused, err);
+
+	*out = reader->command;
+	return found;
 }

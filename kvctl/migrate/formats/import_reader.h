@@ -13,6 +13,7 @@
 #include "kvctl/migrate/formats/import_item.h"
 #include "kvctl/migrate/formats/import_rdb.h"
 
+struct import_command;
 struct import_contents;
 struct import_dump;
 struct import_input;
@@ -52,6 +53,10 @@ enum status import_reader_detect(struct import_reader *reader,
 enum import_found import_reader_next(
     struct import_reader *reader, struct frame_request *out, struct error *err);
 
+/* The same for a file of commands, which has no writes of that kind. */
+enum import_found import_reader_next_command(struct import_reader *reader,
+    struct import_command *out, struct error *err);
+
 /* Returns the summary of an RDB file so far; NULL for other formats. */
 const struct import_contents *
 import_reader_contents(const struct import_reader *reader);
@@ -65,6 +70,12 @@ bool import_reader_has_whole_store(const struct import_reader *reader);
 
 /* Returns the line of a CSV table's closing total, or 0. */
 uint64_t import_reader_total_line(const struct import_reader *reader);
+
+/* Returns the number of rows above a CSV table's header. */
+unsigned import_reader_title_rows(const struct import_reader *reader);
+
+/* Returns true if the next item has to wait for a slow pipe. */
+bool import_reader_would_wait(const struct import_reader *reader);
 
 /* Where it is. */
 struct import_offset import_reader_place(const struct import_reader *reader);

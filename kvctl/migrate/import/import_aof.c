@@ -14,6 +14,7 @@
 #include "kvctl/migrate/loader/import_documents.h"
 #include "kvctl/migrate/loader/import_indexes.h"
 #include "kvctl/migrate/loader/import_run.h"
+#include "kvctl/cli/output.h"
 #include "kvctl/cli/progress.h"
 #include "kvctl/migrate/target/deadline.h"
 #include "kvctl/migrate/target/deadline_pass.h"
@@ -329,6 +330,26 @@ finish(struct aof_import *import, struct error *err)
 	return target_marks_delete(set, err);
 }
 
+static void
+print_summary(const struct aof_import *import, const char *left_out)
+{
+	uint64_t commands = stream_applier_count(import->applier).commands;
+
+	if (import->kvctl->is_json) {
+		output_json(json_pack("{s:I, s:I, s:I}", "written",
+		    (json_int_t)import->keys, "commands", (json_int_t)commands,
+		    "wrong",
+		    (json_int_t)(import->errors_max - import->losses_left)));
+		if (left_out[0] != '\0')
+			import_print("left out: %s", left_out);
+		return;
+	}
+	printf("%" PRIu64 " keys and %" PRIu64 " commands written (%.1f s)\n",
+	    import->keys, commands, progress_seconds(&import->progress));
+	if (left_out[0] != '\0')
+		printf("left out: %s\n", left_out);
+}
+
 /* Returns DONE if the node has all that the AOF has. */
 static enum exit_code
 report_result(const struct aof_import *import)
@@ -339,11 +360,7 @@ report_result(const struct aof_import *import)
 
 	stream_applier_describe_left_out(
 	    import->applier, left_out, sizeof(left_out));
-	printf("%" PRIu64 " keys and %" PRIu64 " commands written (%.1f s)\n",
-	    import->keys, stream_applier_count(import->applier).commands,
-	    progress_seconds(&import->progress));
-	if (left_out[0] != '\0')
-		printf("left out: %s\n", left_out);
+	print_summary(import, left_out);
 	import_report_split(stream_applier_count(import->applier).split);
 	if (buffer_size(&import->bytes) > 0 ||
 	    stream_applier_count(import->applier).is_in_multi)

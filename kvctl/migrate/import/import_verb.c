@@ -16,6 +16,7 @@
 #include "kvctl/migrate/formats/import_input.h"
 #include "kvctl/migrate/formats/import_rdb.h"
 #include "kvctl/migrate/import/import_redis.h"
+#include "kvctl/migrate/loader/command_file.h"
 #include "kvctl/migrate/loader/import_indexes.h"
 #include "kvctl/migrate/loader/import_replace.h"
 #include "kvctl/migrate/loader/import_run.h"
@@ -99,6 +100,8 @@ print_summary(
 		import_contents_print(contents);
 	printf("%" PRIu64 " %s", counts->written,
 	    options->is_dry_run ? "would be written" : "written");
+	if (options->is_dry_run && options->only_absent)
+		printf(" unless they exist");
 	if (counts->libraries > 0)
 		printf(
 		    ", and %" PRIu64 " function libraries", counts->libraries);
@@ -123,6 +126,16 @@ has_option(const struct import_options *options, enum option option)
 	return arguments_has(options->kvctl->arguments, option);
 }
 
+/* `first` has the counts of the first pass, or is NULL. */
+static enum exit_code
+run_pass(const struct import_options *options,
+    const struct import_counts *first, struct import_counts *out)
+{
+	return options->form == IMPORT_FORM_COMMANDS
+	    ? command_file_run(options, first, out)
+	    : import_run(options, out);
+}
+
 /* Decides from a first pass over the file whether anything may be written. */
 static enum exit_code
 judge_first_pass(
@@ -136,12 +149,13 @@ judge_first_pass(
 	if (!counts->is_whole &&
 	    (!has_part || !has_option(options, OPTION_PARTIAL)))
 		return kvctl_say(EXIT_REFUSED, "nothing was written%s",
-		    has_part ? "; --partial imports the keys before the error"
+		    has_part ? "; --partial imports what precedes the error"
 			     : "");
 	if (wrong > options->errors_max)
 		return kvctl_say(EXIT_REFUSED,
 		    "nothing was written: %" PRIu64
-		    " keys cannot be imported, more than --max-errors allows",
+		    " entries cannot be imported, more than --max-errors "
+		    "allows",
 		    wrong);
 	if (has_option(options, OPTION_REPLACE) &&
 	    import_contents_check_losses(options->contents,
@@ -163,7 +177,7 @@ read_first(struct import_options *options, struct import_counts *out)
 	enum exit_code code;
 
 	first.is_dry_run = first.is_first_pass = true;
-	code = import_run(&first, out);
+	code = run_pass(&first, NULL, out);
 	if (!out->is_read)
 		return code;
 	/* An AOF is checked, and reported, once more. */
@@ -226,13 +240,12 @@ write_file(
 {
 	struct import_replacement replacement = {.database = database};
 	const struct kvctl *kvctl = options.kvctl;
+	struct import_counts first;
 	enum exit_code code = EXIT_DONE;
 	struct error err;
 
 	if (!options.is_dry_run &&
 	    (options.input == NULL || options.input->is_file)) {
-		struct import_counts first;
-
 		code = read_first(&options, &first);
 		if (code == EXIT_DONE && options.contents->has_commands)
 			return take_as_aof(&options);
@@ -243,7 +256,7 @@ write_file(
 		if (has_option(&options, OPTION_REPLACE))
 			options.replacement = &replacement;
 	}
-	code = import_run(&options, counts);
+	code = run_pass(&options, options.is_known ? &first : NULL, counts);
 	if (!options.is_dry_run && !options.is_known)
 		import_contents_print_losses(options.contents, stderr);
 	if (counts->is_read)

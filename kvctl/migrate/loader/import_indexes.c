@@ -16,14 +16,6 @@ struct index_import {
 	int database; /* the file's only one, for --db; -1: not known yet */
 };
 
-bool
-import_takes_indexes(const struct kvctl *kvctl)
-{
-	return !kvctl_has_key_range(kvctl) &&
-	    !command_names_have(kvctl->arguments->options[OPTION_SKIP],
-		slice_of_string("MODULE"));
-}
-
 /* Turns a database of the file into that of the node. */
 static enum status
 map_database(struct index_import *import, uint8_t *database, struct error *err)
@@ -109,36 +101,17 @@ import_index(struct index_import *import, const struct listed_index *index,
 	return STATUS_OK;
 }
 
-static enum status
-import_change(
-    struct index_import *import, struct index_change change, struct error *err)
-{
-	const struct listed_index index = {.database = change.database,
-	    .is_module_data = true,
-	    .name = change.words[1]};
-
-	if (map_database(import, &change.database, err) != STATUS_OK ||
-	    (!import->options->is_dry_run &&
-		index_change_run(change, find_link(import, change.database),
-		    err) != STATUS_OK))
-		return report_failure(import, &index, err);
-	return STATUS_OK;
-}
-
 enum status
 import_indexes_write(const struct import_options *options,
-    const struct import_indexes *indexes, int database,
+    const struct index_list *indexes, int database,
     struct import_counts *counts, struct error *err)
 {
 	struct index_import import = {options, counts, database};
-	struct slice changes = buffer_slice(&indexes->changes.queued);
-	struct slice listed = buffer_slice(&indexes->list.bytes);
+	struct slice listed = buffer_slice(&indexes->bytes);
 	enum status status = STATUS_OK;
-	struct index_change change;
 	struct listed_index index;
-	struct arena memory = {0};
 
-	if (listed.size + changes.size == 0 || options->has_only_keys)
+	if (listed.size == 0 || options->has_only_keys)
 		return STATUS_OK;
 	if (!import_takes_indexes(options->kvctl)) {
 		if (!options->is_dry_run)
@@ -148,10 +121,6 @@ import_indexes_write(const struct import_options *options,
 	}
 	while (status == STATUS_OK && index_list_next(&listed, &index))
 		status = import_index(&import, &index, err);
-	while (status == STATUS_OK &&
-	    index_changes_next(&changes, &memory, &change))
-		status = import_change(&import, change, err);
-	arena_deinit(&memory);
 	return status;
 }
 

@@ -3,16 +3,7 @@
 #define KVCTL_MIGRATE_LOADER_IMPORT_INDEXES_H
 
 #include "kvctl/migrate/loader/import_run.h"
-#include "kvctl/migrate/indexes/index_changes.h"
 #include "common/protocols/search/index_list.h"
-
-struct import_indexes {
-	struct index_list list;
-	struct index_changes changes; /* of a file of commands */
-};
-
-/* Returns false with a key range, and with --skip MODULE. */
-bool import_takes_indexes(const struct kvctl *kvctl);
 
 /*
  * Counts the indexes, and reports each that is left out. `database` is the one
@@ -20,7 +11,7 @@ bool import_takes_indexes(const struct kvctl *kvctl);
  * the node is unreachable.
  */
 enum status import_indexes_write(const struct import_options *options,
-    const struct import_indexes *indexes, int database,
+    const struct index_list *indexes, int database,
     struct import_counts *counts, struct error *err) MUST_CHECK;
 
 /* Returns INVALID if the import must not succeed, for a missing index. */

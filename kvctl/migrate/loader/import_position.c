@@ -12,7 +12,7 @@
 #include "common/os/clock.h"
 #include "common/os/file.h"
 #include "kvctl/cli/arguments.h"
-#include "kvctl/migrate/loader/import_run.h"
+#include "kvctl/migrate/loader/import_options.h"
 #include "kvctl/shard/shard_selection.h"
 
 #define FORM \

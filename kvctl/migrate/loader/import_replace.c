@@ -2,8 +2,7 @@
 
 #include "common/client/redis/redis_client.h"
 #include "kvctl/cli/arguments.h"
-#include "kvctl/migrate/loader/import_indexes.h"
-#include "kvctl/migrate/loader/import_run.h"
+#include "kvctl/migrate/loader/import_options.h"
 #include "kvctl/migrate/target/target_marks.h"
 
 enum status

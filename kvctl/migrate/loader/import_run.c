@@ -47,7 +47,7 @@ struct import {
 	struct import_reader *reader;
 	struct import_offset place;
 	uint64_t skipped_libraries;
-	struct import_indexes indexes; /* created last, by every run */
+	struct index_list indexes; /* created last, by every run */
 
 	struct import_position position;
 	uint64_t next_keep_ms;
@@ -74,13 +74,6 @@ import_print(const char *format, ...)
 	for (char *at = text; (at = strpbrk(at, "\n\t")) != NULL;)
 		*at = '?';
 	(void)kvctl_say(EXIT_DONE, "%s", text);
-}
-
-const char *
-import_shown_path(const struct import_options *options)
-{
-	return strcmp(options->path, "-") == 0 ? "standard input"
-					       : options->path;
 }
 
 static void
@@ -207,23 +200,6 @@ set_database(
 	return STATUS_OK;
 }
 
-/* With --if-absent nothing that is there may change. */
-static enum status
-set_condition(const struct import *import, struct frame_request *request,
-    struct error *err)
-{
-	if (!import->options->only_absent)
-		return STATUS_OK;
-	if ((request->opcode != FRAME_OPCODE_PUT &&
-		request->opcode != FRAME_OPCODE_ELEMENTS) ||
-	    (request->flags & (FRAME_IF_PRESENT | FRAME_KEEP_TTL)) != 0)
-		return error_set(err, STATUS_INVALID,
-		    "this command changes an existing key, which --if-absent "
-		    "does not allow");
-	request->flags |= FRAME_IF_ABSENT;
-	return STATUS_OK;
-}
-
 static bool
 has_expired(const struct import_options *options, uint64_t deadline_ms)
 {
@@ -262,20 +238,19 @@ is_wanted(struct import *import, struct frame_request *request, uint64_t number)
 
 	if (!is_selected(options, request->database, request->key))
 		return false;
-	if (set_database(import, request, &err) != STATUS_OK ||
-	    set_condition(import, request, &err) != STATUS_OK) {
+	if (set_database(import, request, &err) != STATUS_OK) {
 		report_unreadable(import, &err);
 		return false;
 	}
+	if (options->only_absent)
+		request->flags |= FRAME_IF_ABSENT;
 	if (options->shard != NULL &&
 	    !selected_shard_serves(
 		options->shard, request->database, request->key)) {
 		import->counts->foreign++;
 		return false;
 	}
-	/* A command with a deadline in the past deletes its key. */
-	if (!import->place.is_command &&
-	    has_expired(options, request->ttl_ms)) {
+	if (has_expired(options, request->ttl_ms)) {
 		import->counts->expired += !is_done;
 		return false;
 	}
@@ -309,14 +284,9 @@ static enum status
 take_item(struct import *import, struct frame_request *request, uint64_t number,
     struct error *err)
 {
-	if (import->place.is_index_change) {
-		buffer_append_slice(
-		    &import->indexes.changes.queued, request->value);
-		return STATUS_OK;
-	}
 	if (import_json_is_index(request)) {
 		index_list_add_script(
-		    &import->indexes.list, request->database, request->value);
+		    &import->indexes, request->database, request->value);
 		return STATUS_OK;
 	}
 	if (!import->place.goes_on) {
@@ -345,14 +315,6 @@ take_item(struct import *import, struct frame_request *request, uint64_t number,
 		return send_item(import, request, number, err);
 	import->counts->written += !import->place.has_more;
 	return STATUS_OK;
-}
-
-bool
-import_takes_libraries(const struct kvctl *kvctl)
-{
-	return !kvctl_has_key_range(kvctl) &&
-	    !command_names_have(kvctl->arguments->options[OPTION_SKIP],
-		slice_of_string("FUNCTION"));
 }
 
 /* Returns CONFLICT if every shard has kept a library of that name. */
@@ -521,6 +483,7 @@ static void
 report_remarks(const struct import *import)
 {
 	const struct import_dump *dump = import_reader_dump(import->reader);
+	unsigned title_rows = import_reader_title_rows(import->reader);
 	uint64_t total_line = import_reader_total_line(import->reader);
 
 	if (import->skipped_libraries > 0)
@@ -537,6 +500,10 @@ report_remarks(const struct import *import)
 			   "that one has acquired without the flags of consul "
 			   "lock becomes permanent; the output of "
 			   "/v1/kv/?recurse shows them, and imports too");
+	if (title_rows > 0)
+		kvctl_note("%u rows above the header count as a title, and are "
+			   "not imported",
+		    title_rows);
 	if (import->counts->is_whole && total_line > 0)
 		kvctl_warn("the row in line %" PRIu64
 			   " looks like a total, and is imported like any "
@@ -611,23 +578,10 @@ open_reader(struct import *import, struct error *err)
 	    .is_at_once = options->only_absent,
 	    .has_key = has_key,
 	    .context = options,
-	    .indexes = &import->indexes.list,
+	    .indexes = &import->indexes,
 	    .is_keys_only = kvctl_has_key_range(options->kvctl)};
 	return import_reader_open(
 	    options->path, &reading, &import->reader, err);
-}
-
-struct import_reader_options
-import_reading(const struct import_options *options)
-{
-	const struct arguments *arguments = options->kvctl->arguments;
-
-	return (struct import_reader_options){.form = options->form,
-	    .csv = options->csv,
-	    .encoding = options->encoding,
-	    .skipped = arguments->options[OPTION_SKIP],
-	    .is_partial = arguments_has(arguments, OPTION_PARTIAL),
-	    .input = options->input};
 }
 
 static enum exit_code
@@ -672,8 +626,7 @@ import_run(const struct import_options *options, struct import_counts *out)
 	*out = (struct import_counts){0};
 	code = run(&import);
 	import_reader_close(import.reader);
-	index_list_deinit(&import.indexes.list);
-	index_changes_deinit(&import.indexes.changes);
+	index_list_deinit(&import.indexes);
 	mem_free(import.results);
 	return code;
 }

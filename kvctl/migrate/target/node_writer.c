@@ -90,9 +90,8 @@ check_eviction(struct node_writer *writer, struct error *err)
 	    (int)number, ADVICE("limit set %d 0", (int)number));
 }
 
-/* Adds the remedy to the refusal of a full database, and to a redirect. */
-static enum status
-explain_failure(const struct node_writer *writer, struct error *err)
+enum status
+node_writer_explain(const struct node_writer *writer, struct error *err)
 {
 	if (err->code == STATUS_MOVED && writer->link.shard != 0)
 		return error_set(err, STATUS_MOVED,
@@ -288,7 +287,7 @@ await_node(
 
 	do {
 		if (!node_link_retry(&writer->link, err))
-			return explain_failure(writer, err);
+			return node_writer_explain(writer, err);
 	} while (failover_is_passing(
 	    failover_call(&writer->link.nodes, &probe, &reply, err)));
 	/* A user that may only write gets a refusal, which also proves that. */
@@ -644,7 +643,7 @@ node_writer_commit(struct node_writer *writer, struct transaction *transaction,
 	if (status == STATUS_SHUTDOWN &&
 	    check_eviction(writer, &other) == STATUS_OVER_QUOTA)
 		return error_copy(err, &other);
-	return status == STATUS_OK ? status : explain_failure(writer, err);
+	return status == STATUS_OK ? status : node_writer_explain(writer, err);
 }
 
 enum status

@@ -102,6 +102,10 @@ enum status
 node_writer_mark(struct node_writer *writer, const struct import_mark *mark,
     const char *command, struct error *err) MUST_CHECK;
 
+/* Adds the remedy to the refusal of a full database, and to a redirect. */
+enum status
+node_writer_explain(const struct node_writer *writer, struct error *err);
+
 /* If keys may have been evicted, keeps the next run from resuming. */
 void node_writer_discard_evicted(struct node_writer *writer);
 

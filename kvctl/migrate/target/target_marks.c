@@ -148,6 +148,9 @@ delete_edit_record(
 	const struct deletion *deletion = context;
 	const char *key = deletion->target->edits_key;
 
+	/* The import of a file has none. */
+	if (key[0] == '\0')
+		return STATUS_OK;
 	if (redis_server_select(client, deletion->database, err) != STATUS_OK)
 		return err->code;
 	redis_client_send_on(client, slice_of_string(key), "DEL @");

@@ -8,6 +8,7 @@
 #include "common/os/path.h"
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_request.h"
+#include "kvctl/migrate/formats/import_commands.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
 
@@ -44,6 +45,28 @@ append_found(struct buffer *out, const struct import_reader *reader,
 	buffer_append_byte(out, ';');
 }
 
+/* "LINE WORD|WORD|;", with " again" for a repeatable one. */
+static enum import_found
+append_command(struct buffer *out, struct import_reader *reader)
+{
+	struct import_command command;
+	struct error err;
+	enum import_found found =
+	    import_reader_next_command(reader, &command, &err);
+
+	if (found == IMPORT_WRONG || found == IMPORT_BROKEN)
+		append_found(out, reader, found, NULL, &err);
+	if (found != IMPORT_ITEM)
+		return found;
+	buffer_printf(out, "%" PRIu64 " ", import_reader_place(reader).line);
+	for (size_t i = 0; i < command.count; i++) {
+		buffer_append_slice(out, command.words[i]);
+		buffer_append_byte(out, '|');
+	}
+	buffer_printf(out, "%s;", command.is_repeatable ? " again" : "");
+	return found;
+}
+
 /* Appends all that is found in a file with these bytes. */
 static void
 read_file(struct slice bytes, struct buffer *out)
@@ -51,7 +74,8 @@ read_file(struct slice bytes, struct buffer *out)
 	struct scratch scratch;
 	char path[PATH_BYTES_MAX];
 	struct import_reader *reader;
-	enum import_found found;
+	enum import_form form = IMPORT_FORM_UNKNOWN;
+	enum import_found found = IMPORT_ITEM;
 	struct error err;
 
 	scratch_init(&scratch);
@@ -61,13 +85,21 @@ read_file(struct slice bytes, struct buffer *out)
 		      &(struct import_reader_options){.rdb.now_ms = NOW_MS},
 		      &reader, &err),
 	    &err);
-	do {
+	if (import_reader_detect(reader, &form, &err) != STATUS_OK) {
+		append_found(out, reader, IMPORT_BROKEN, NULL, &err);
+		found = IMPORT_BROKEN;
+	}
+	while (found != IMPORT_NOTHING && found != IMPORT_BROKEN) {
 		struct frame_request request;
 
+		if (form == IMPORT_FORM_COMMANDS) {
+			found = append_command(out, reader);
+			continue;
+		}
 		found = import_reader_next(reader, &request, &err);
 		if (found != IMPORT_NOTHING)
 			append_found(out, reader, found, &request, &err);
-	} while (found != IMPORT_NOTHING && found != IMPORT_BROKEN);
+	}
 	import_reader_close(reader);
 	scratch_deinit(&scratch);
 }
@@ -254,30 +286,26 @@ commands_are_read_in_both_of_their_forms(void)
 	    {"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$3\r\n1\n\xff\r\n"
 	     "*2\r\n$6\r\nSELECT\r\n$1\r\n3\r\n"
 	     "*2\r\n$3\r\nDEL\r\n$1\r\nb\r\n",
-		"1 put 0:a=1\n\xff;14 delete 3:b=;"},
+		"1 SET|a|1\n\xff| again;9 SELECT|3|;14 DEL|b| again;"},
 	    {"#TS:1797847205\r\n*2\r\n$3\r\nDEL\r\n$1\r\nb\r\n#TS:"
 	     "1797847206\r\n"
 	     "*2\r\n$3\r\nDEL\r\n$1\r\nc\r\n",
-		"2 delete 0:b=;8 delete 0:c=;"},
-	    {"# first\nset a 1\n# last", "2 put 0:a=1;"},
+		"2 DEL|b| again;8 DEL|c| again;"},
+	    {"# first\nset a 1\n# last", "2 set|a|1| again;"},
 	    {"# Customers\nkey,value\na,1\n", "3 put 0:a=1;"},
-	    {"SET a 'x y' EX 90 NX\nsetex b 5 2\npsetex c 5 3\n"
-	     "mset d 4 e 5\n\npersist e\n",
-		"1 put 0:a=x y@1000000090000 01;2 put 0:b=2@1000000005000;"
-		"3 put 0:c=3@1000000000005;4 put 0:d=4;4 put 0:e=5;"
-		"6 persist 0:e=;"},
-	    {"expire a 10 GT\npexpireat a 2000000000000\nexpire a -1\n"
-	     "expireat a 2000000000\nexpire a -2000000000",
-		"1 expire 0:a=@1000000010000 04;2 expire 0:a=@2000000000000;"
-		"3 expire 0:a=@999999999000;4 expire 0:a=@2000000000000;"
-		"5 expire 0:a=@1;"},
-	    {"SET a b c\nINCR a\nMIGRATE a b\nset a \"b\nMSET a\nGO on\n"
+	    {"SET a 'x y' EX 90 NX\nPING\nINCR a\n\nzadd z incr 1 a\n"
+	     "zadd z 1 a\nexpire a 10 GT\nCLIENT REPLY OFF\nQUIT\n",
+		"1 SET|a|x y|EX|90|NX|;3 INCR|a|;5 zadd|z|incr|1|a|;"
+		"6 zadd|z|1|a| again;7 expire|a|10|GT|;"},
+	    {"GET a b\nAUTH x\nMIGRATE a b\nset a \"b\nMSET a\nGO on\n"
 	     "set b M\xfcller\nset b \"M\\xfc\"\nselect x\nset c 1\n",
-		"1 wrong: c is not a valid;2 wrong: INCR is not allo;"
-		"3 wrong: the node does no;4 wrong: Protocol error: ;"
-		"5 wrong: wrong number of ;6 wrong: unknown command ;"
-		"7 wrong: the line is not ;8 put 0:b=M\xfc;"
+		"1 wrong: GET has the wron;2 wrong: AUTH is not allo;"
+		"3 wrong: MIGRATE is not s;4 wrong: Protocol error: ;"
+		"5 wrong: MSET has the wro;6 wrong: GO is an unknown;"
+		"7 wrong: the line is not ;8 set|b|M\xfc| again;"
 		"9 broken: the database mus;"},
+	    {"WATCH a\nset a 1\n", "1 broken: WATCH is not all;"},
+	    {"PING a\nQUIT\nset a 1\n", "3 broken: set follows a QU;"},
 	};
 
 	check_rows(rows, SUITE_COUNT(rows));
