@@ -8,6 +8,7 @@
 #include "common/codec/encoding.h"
 #include "common/revision/revision.h"
 #include "config/value.h"
+#include "kvctl/backup/s3/s3_client.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/connect/advice.h"
 #include "kvctl/connect/chosen_store.h"
@@ -228,6 +229,23 @@ choose_store(struct kvctl *kvctl)
 	return EXIT_DONE;
 }
 
+/* Refuses the options that only a bucket gives a meaning. */
+static enum exit_code
+check_backup_target(const struct kvctl *kvctl)
+{
+	const struct verb *verb = kvctl->verb;
+	/* backup restore reads its --data-dir, and asks no node. */
+	bool asks_node = verb_has_option(verb, OPTION_DATA_DIR) &&
+	    verb->run != kvctl_backup_restore;
+	const enum option options[] = {OPTION_PART_SIZE,
+	    asks_node ? OPTION_COUNT : OPTION_TIMEOUT, OPTION_COUNT};
+
+	return kvctl->word_count > 0 && s3_is_url(kvctl->words[0])
+	    ? EXIT_DONE
+	    : kvctl_exclude(kvctl, options,
+		  "applies only to a bucket, s3://BUCKET/PREFIX");
+}
+
 /* Redis puts the TTL after the value: SET KEY VALUE EX 60. */
 static bool
 has_redis_ttl(const struct kvctl *kvctl, const struct verb *verb)
@@ -301,7 +319,9 @@ run(struct arguments *arguments)
 	    kvctl.word_count > verb->words_max)
 		return wrong_count(&kvctl, verb);
 	note_line_ends(arguments);
-	code = prepare(&kvctl);
+	code = check_backup_target(&kvctl);
+	if (code == EXIT_DONE)
+		code = prepare(&kvctl);
 	if (code == EXIT_DONE)
 		code = take_keys(&kvctl);
 	if (code == EXIT_DONE)

@@ -365,5 +365,6 @@ kvctl_backup_forget(const struct kvctl *kvctl)
 	backup_target_list_read(data_directory, &list);
 	status = forget_target(data_directory, &list, kvctl->words[0], &err);
 	backup_target_list_deinit(&list);
-	return status == STATUS_OK ? EXIT_DONE : kvctl_refuse(&err);
+	return status == STATUS_OK ? kvctl_confirm(kvctl, EXIT_DONE)
+				   : kvctl_refuse(&err);
 }

@@ -35,6 +35,8 @@ create_backup(const struct kvctl *kvctl, const char *data_directory,
 enum exit_code
 kvctl_backup_create(const struct kvctl *kvctl)
 {
+	static const enum option of_target[] = {
+	    OPTION_EVERY, OPTION_UNTRACKED, OPTION_COUNT};
 	bool is_stream = strcmp(kvctl->words[0], "-") == 0;
 	struct backup_target_file *record = NULL;
 	char target[BACKUP_TARGET_NAME_BYTES];
@@ -49,6 +51,18 @@ kvctl_backup_create(const struct kvctl *kvctl)
 		    "refusing to write a tar archive to a terminal; use %s > "
 		    "store.tar",
 		    ADVICE("backup create -"));
+	if (is_stream &&
+	    kvctl_exclude(kvctl, of_target,
+		"does not apply to a tar archive on stdout") != EXIT_DONE)
+		return EXIT_MISUSED;
+	if (is_stream && kvctl->is_json)
+		return kvctl_misuse(kvctl,
+		    "--output json cannot be used with a tar archive on "
+		    "stdout");
+	if (arguments_has(kvctl->arguments, OPTION_UNTRACKED) &&
+	    arguments_has(kvctl->arguments, OPTION_EVERY))
+		return kvctl_misuse(
+		    kvctl, "--every and --untracked are mutually exclusive");
 	if (backup_tracking_parse_every(kvctl, &every_ms, &err) != STATUS_OK)
 		return kvctl_misuse(kvctl, "%s", err.text);
 	if (backup_folder_check_path(kvctl->words[0], &err) != STATUS_OK ||

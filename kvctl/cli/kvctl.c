@@ -85,6 +85,14 @@ kvctl_shortfall(const char *format, ...)
 }
 
 enum exit_code
+kvctl_confirm(const struct kvctl *kvctl, enum exit_code code)
+{
+	if (kvctl->is_json && code == EXIT_DONE && !has_shortfall)
+		output_json(json_pack("{s:b}", "done", true));
+	return code;
+}
+
+enum exit_code
 kvctl_conclude(enum exit_code code)
 {
 	return atomic_exchange(&has_shortfall, false) && code == EXIT_DONE

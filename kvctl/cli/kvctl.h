@@ -81,6 +81,12 @@ void kvctl_warn(const char *format, ...) PRINTF_LIKE(1, 2);
  */
 void kvctl_shortfall(const char *format, ...) PRINTF_LIKE(1, 2);
 
+/*
+ * For a verb without another result: with -o json, prints {"done":true} if
+ * `code` is DONE and there was no shortfall. Returns `code`.
+ */
+enum exit_code kvctl_confirm(const struct kvctl *kvctl, enum exit_code code);
+
 /* Returns the exit code for a verb's `code`, and forgets its shortfalls. */
 enum exit_code kvctl_conclude(enum exit_code code);
 

@@ -30,8 +30,8 @@ _Static_assert(OPTION_COUNT <= 2 * 64, "two masks hold all options");
 #define DOOR                                                            \
 	(BIT(ENDPOINT) | BIT(DATA_DIR) | BIT(USER) | BIT(SECRET_FILE) | \
 	    BIT(TLS) | BIT(TLS_AUTHORITY) | BIT(TLS_CERTIFICATE) |      \
-	    BIT(TLS_KEY))
-#define NODE BIT(DATA_DIR)
+	    BIT(TLS_KEY) | BIT(TIMEOUT))
+#define NODE (BIT(DATA_DIR) | BIT(TIMEOUT))
 
 #define ESCAPED                                                              \
 	"  --escaped      key arguments use the escapes of kvctl scan: \\t " \
@@ -51,8 +51,9 @@ _Static_assert(OPTION_COUNT <= 2 * 64, "two masks hold all options");
 	"                 (default: \"archive\" in the directory of " \
 	"backups)\n"
 
-#define RESTORE_CHOICE \
-	(BIT(ARCHIVE) | BIT(HISTORY) | BIT(SHARD) | BIT(UNTIL) | BIT(WITHOUT))
+#define RESTORE_CHOICE                                             \
+	(BIT(ARCHIVE) | BIT(HISTORY) | BIT(SHARD) | BIT(TIMEOUT) | \
+	    BIT(UNTIL) | BIT(WITHOUT))
 #define RESTORE_CHOICE_HELP                                                   \
 	"  --history ID,...\n"                                                \
 	"                 choose among the histories that kvctl backup list " \
@@ -127,7 +128,8 @@ const char verb_common_options[] =
     "(KVCTL_TLS_KEY)\n"
     "  --timeout TIME        how long to wait for a reply: 10, 500ms, 2m\n"
     "                        (default: 30s)\n"
-    "  -o, --output FORM     text (default) or json\n";
+    "  -o, --output FORM     text (default) or json; a change without another\n"
+    "                        result prints {\"done\":true}\n";
 
 const char verb_exit_codes[] =
     "  0   success\n"
@@ -156,8 +158,11 @@ verb_has_option(const struct verb *verb, enum option option)
 	uint64_t mask =
 	    option < 64 ? verb->options : second_masks[verb - verbs];
 
+	if (option == OPTION_OUTPUT)
+		return verb->run != kvctl_help &&
+		    verb->run != kvctl_completion &&
+		    verb->run != kvctl_backup_follow;
 	return (mask >> option % 64 & 1) != 0 || option == OPTION_HELP ||
-	    option == OPTION_OUTPUT || option == OPTION_TIMEOUT ||
 	    option == OPTION_VERSION;
 }
 
@@ -279,8 +284,6 @@ print_common_options(const struct verb *verb)
 {
 	size_t column = 0;
 
-	printf("\n"
-	       "Common options (see kvctl help):");
 	for (size_t i = 0; i < OPTION_COUNT; i++) {
 		const char *name = option_name((enum option)i);
 		char line[40];
@@ -290,12 +293,15 @@ print_common_options(const struct verb *verb)
 		    find_option(verb->details, line) != NULL ||
 		    find_option(verb_common_options, name) == NULL)
 			continue;
+		if (column == 0)
+			printf("\nCommon options (see kvctl help):");
 		if (column == 0 || column + 1 + strlen(name) > COLUMNS_MAX)
 			column = (size_t)printf("\n  %s", name) - 1;
 		else
 			column += (size_t)printf(" %s", name);
 	}
-	putchar('\n');
+	if (column > 0)
+		putchar('\n');
 }
 
 /* What other tools call it. */

@@ -63,5 +63,5 @@ kvctl_cluster_drain(const struct kvctl *kvctl)
 		printf("%s is drained\n", name);
 	json_decref(status);
 	json_decref(node);
-	return code;
+	return kvctl_confirm(kvctl, code);
 }

@@ -211,7 +211,7 @@ change_member(
 	else if (!kvctl->is_json)
 		printf("%s %s\n", field_text(member, "name"), done);
 	json_decref(status);
-	return code;
+	return kvctl_confirm(kvctl, code);
 }
 
 enum exit_code
@@ -333,7 +333,7 @@ kvctl_cluster_add(const struct kvctl *kvctl)
 		    add.name, add.address[0] != '\0' ? " at " : "", add.address,
 		    ADVICE("cluster status"));
 	json_decref(add.status);
-	return code;
+	return kvctl_confirm(kvctl, code);
 }
 
 enum exit_code
@@ -430,5 +430,5 @@ kvctl_cluster_found(const struct kvctl *kvctl)
 		    ADVICE("cluster add NODE --voter"));
 	json_decref(status);
 	local_shard_note_faults(kvctl);
-	return EXIT_DONE;
+	return kvctl_confirm(kvctl, EXIT_DONE);
 }

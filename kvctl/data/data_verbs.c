@@ -436,6 +436,10 @@ change_ttl(const struct kvctl *kvctl)
 	struct frame_reply reply;
 	enum exit_code code = EXIT_DONE;
 
+	if (arguments_has(kvctl->arguments, OPTION_CONSISTENCY))
+		return kvctl_misuse(kvctl,
+		    "--consistency applies to reading a TTL, not to setting "
+		    "it");
 	if (strcmp(kvctl->words[1], "never") != 0) {
 		request.opcode = FRAME_OPCODE_EXPIRE;
 		code = take_ttl(kvctl->words[1], &request.ttl_ms);
@@ -458,7 +462,7 @@ kvctl_ttl(const struct kvctl *kvctl)
 	enum exit_code code;
 
 	if (kvctl->word_count == 2)
-		return change_ttl(kvctl);
+		return kvctl_confirm(kvctl, change_ttl(kvctl));
 	code = read_key(kvctl, FRAME_OPCODE_STAT, &entry);
 	if (code != EXIT_DONE)
 		return code;

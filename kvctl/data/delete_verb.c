@@ -405,19 +405,20 @@ delete_prefix(const struct kvctl *kvctl)
 enum exit_code
 kvctl_delete(const struct kvctl *kvctl)
 {
+	static const enum option of_prefix[] = {
+	    OPTION_DRY_RUN, OPTION_SHARD, OPTION_YES, OPTION_COUNT};
 	const struct arguments *arguments = kvctl->arguments;
 
 	if (arguments_has(arguments, OPTION_PATH) &&
 	    (kvctl->word_count != 1 || arguments_has(arguments, OPTION_PREFIX)))
-		return kvctl_misuse(kvctl, "--path requires exactly one key");
+		return kvctl_misuse(
+		    kvctl, "--path requires exactly one key, and no --prefix");
 	if (arguments_has(arguments, OPTION_PREFIX))
 		return delete_prefix(kvctl);
 	if (kvctl->word_count == 0)
 		return kvctl_misuse(kvctl, "KEY or --prefix TEXT is required");
-	if (arguments_has(arguments, OPTION_DRY_RUN))
-		return kvctl_misuse(kvctl, "--dry-run requires --prefix");
-	if (arguments_has(arguments, OPTION_SHARD))
-		return kvctl_misuse(kvctl, "--shard requires --prefix");
+	if (kvctl_exclude(kvctl, of_prefix, "requires --prefix") != EXIT_DONE)
+		return EXIT_MISUSED;
 	if (arguments_has(arguments, OPTION_PATH))
 		return document_delete(kvctl);
 	if (kvctl->word_count == 1)

@@ -80,7 +80,7 @@ run_write(const struct kvctl *kvctl, struct command_call *call)
 	(void)resp_reply_next(&reply, &result);
 	buffer_deinit(&call->reply);
 	if (code != EXIT_DONE || result.type == '+' || result.number > 0)
-		return code;
+		return kvctl_confirm(kvctl, code);
 	return sets_new_path(kvctl)
 	    ? kvctl_say(EXIT_REFUSED,
 		  "the path already has a value, or has no parent")

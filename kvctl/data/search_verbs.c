@@ -29,7 +29,7 @@ run_with_words(const struct kvctl *kvctl, const char *name)
 	code = command_call_run(kvctl, &call);
 	buffer_deinit(&call.reply);
 	mem_free(words);
-	return code;
+	return kvctl_confirm(kvctl, code);
 }
 
 enum exit_code

@@ -212,6 +212,10 @@ kvctl_db_dump(const struct kvctl *kvctl)
 	struct error err;
 	enum status status;
 
+	if (options.raw && options.database != DB_DUMP_ALL)
+		return kvctl_misuse(kvctl,
+		    "--raw prints the entries of all databases, so it cannot "
+		    "be combined with --db");
 	privacy_protect_output();
 	if (limit != NULL &&
 	    (value_parse_count(limit, &options.limit, &err) != STATUS_OK ||

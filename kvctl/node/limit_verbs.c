@@ -170,7 +170,7 @@ run_change(const struct kvctl *kvctl, struct limit_change *change)
 		    "\"" MAXMEMORY_NAME "\"",
 		    kvctl->words[0]);
 	}
-	return shard_change_run(kvctl, &spread);
+	return kvctl_confirm(kvctl, shard_change_run(kvctl, &spread));
 }
 
 enum exit_code

@@ -165,7 +165,7 @@ ask(const struct kvctl *kvctl, enum ipc_type type)
 enum exit_code
 kvctl_flush(const struct kvctl *kvctl)
 {
-	return ask(kvctl, IPC_FLUSH);
+	return kvctl_confirm(kvctl, ask(kvctl, IPC_FLUSH));
 }
 
 enum exit_code
@@ -196,7 +196,7 @@ kvctl_compact(const struct kvctl *kvctl)
 		    "still take space: %s",
 		    sweep_error.text);
 	json_decref(store);
-	return code;
+	return kvctl_confirm(kvctl, code);
 }
 
 /* The versions of the write rules. */
@@ -261,5 +261,5 @@ kvctl_upgrade_format(const struct kvctl *kvctl)
 	if (versions.used < APPLY_VERSION_NEWEST &&
 	    upgrade_apply(kvctl, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	return EXIT_DONE;
+	return kvctl_confirm(kvctl, EXIT_DONE);
 }

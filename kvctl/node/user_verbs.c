@@ -396,7 +396,7 @@ run_change(const struct kvctl *kvctl, bool is_new)
 	if (code == EXIT_DONE && (is_new || has_password))
 		note_access(kvctl);
 	buffer_forget(&change.rules);
-	return code;
+	return kvctl_confirm(kvctl, code);
 }
 
 enum exit_code
@@ -439,7 +439,7 @@ kvctl_user_delete(const struct kvctl *kvctl)
 	if (change.name.size > USER_NAME_BYTES_MAX)
 		return kvctl_say(EXIT_NOT_FOUND, "user %.100s does not exist",
 		    kvctl->words[0]);
-	return shard_change_run(kvctl, &spread);
+	return kvctl_confirm(kvctl, shard_change_run(kvctl, &spread));
 }
 
 /* Tokens */
@@ -510,7 +510,7 @@ kvctl_token_revoke(const struct kvctl *kvctl)
 	code = make_change(kvctl, &change);
 	buffer_deinit(&rule);
 	buffer_deinit(&change.rules);
-	return code;
+	return kvctl_confirm(kvctl, code);
 }
 
 /* Telling */
@@ -653,7 +653,13 @@ kvctl_user_whoami(const struct kvctl *kvctl)
 	if (code != EXIT_DONE)
 		return code;
 	user = frame_reply_info(&reply, "user");
-	if (user.size > 0)
+	if (kvctl->is_json) {
+		json_t *object = json_object();
+
+		output_set(object, "user", user);
+		output_json(object);
+	} else if (user.size > 0) {
 		printf("%.*s\n", (int)user.size, (const char *)user.data);
+	}
 	return EXIT_DONE;
 }
