@@ -1,4 +1,5 @@
 /* kvctl's connection settings: options, variables, and the user's file. */
+#include <fcntl.h>
 #include <sys/stat.h>
 
 #include "kvctl/cli/arguments.h"
@@ -27,8 +28,14 @@ run_words(struct fixture *fixture, char **argv, int argc)
 {
 	int out = divert(STDOUT_FILENO, "", 0);
 	int err = divert(STDERR_FILENO, "", 0);
-	enum exit_code code = kvctl_run(argc, argv);
+	int checkout = open(".", O_PATH | O_CLOEXEC);
+	enum exit_code code;
 
+	/* In the checkout, the node of `make run` would be a second store. */
+	CU_ASSERT_EQUAL(chdir(fixture->scratch.path), 0);
+	code = kvctl_run(argc, argv);
+	CU_ASSERT_EQUAL(fchdir(checkout), 0);
+	close(checkout);
 	fflush(stdout);
 	fflush(stderr);
 	restore(STDERR_FILENO, err, fixture->err, sizeof(fixture->err));
