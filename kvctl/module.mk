@@ -44,14 +44,14 @@ $(call library,kvctl,\
     backup/shards/backup_sets.c backup/shards/checkpoint_mirror.c \
     backup/shards/common_moment.c backup/shards/remote_store.c \
     backup/shards/set_create.c backup/shards/set_prune.c \
-    cli/amount_text.c cli/arguments.c cli/connections_text.c cli/kvctl.c \
-    cli/output.c cli/privacy.c cli/progress.c cli/secret_file.c \
+    cli/advice.c cli/amount_text.c cli/arguments.c cli/connections_text.c \
+    cli/kvctl.c cli/output.c cli/privacy.c cli/progress.c cli/secret_file.c \
     cli/shell_word.c cli/switch_answer.c cli/temporary_file.c \
     cli/time_text.c cli/verbs.c \
     cluster/cluster.c cluster/cluster_advice.c cluster/cluster_drain.c \
     cluster/cluster_recover.c cluster/cluster_upgrade.c \
     cluster/cluster_verbs.c \
-    connect/advice.c connect/chosen_store.c connect/client_config.c \
+    connect/chosen_store.c connect/client_config.c \
     connect/control.c connect/crash_report.c connect/endpoint_match.c \
     connect/node_client.c connect/redis_login.c connect/remote_facts.c \
     connect/same_store.c connect/sink.c connect/store_rule.c \

@@ -1,5 +1,6 @@
 /* Dispatches a command line to its verb. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -9,9 +10,10 @@
 #include "common/revision/revision.h"
 #include "config/value.h"
 #include "kvctl/backup/s3/s3_client.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/arguments.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/connect/chosen_store.h"
+#include "kvctl/connect/client_config.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/connect/store_rule.h"
 #include "kvctl/cli/verbs.h"
@@ -220,6 +222,8 @@ choose_store(struct kvctl *kvctl)
 	    OPTION_TLS_KEY, OPTION_COUNT};
 	enum exit_code code = store_rule_apply(kvctl);
 
+	if (!chosen_store.is_remote)
+		advice_set_store(kvctl->arguments, NULL);
 	if (code != EXIT_DONE || store_rule_use(kvctl->verb) != STORE_BY_EITHER)
 		return code;
 	if (!chosen_store.is_remote)
@@ -343,8 +347,9 @@ kvctl_run(int argc, char **argv)
 	if (arguments_parse(argc, argv, &arguments, &err) != STATUS_OK)
 		return kvctl_say(
 		    EXIT_MISUSED, "%s; see kvctl --help", err.text);
-	chosen_store.arguments = &arguments;
+	advice_set_store(&arguments, getenv(CLIENT_ENDPOINT_VARIABLE));
 	code = kvctl_conclude(run(&arguments));
+	advice_set_store(NULL, NULL);
 	chosen_store_clear();
 	if (fflush(stdout) != 0 || ferror(stdout))
 		return kvctl_say(EXIT_NO_OUTPUT, "cannot write the output");

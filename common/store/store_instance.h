@@ -1,4 +1,4 @@
-/* store_instance - the file "instance" of a data directory (supervisor/FORMAT.md). */
+/* store_instance - a data directory's "instance" (supervisor/FORMAT.md). */
 #ifndef COMMON_STORE_STORE_INSTANCE_H
 #define COMMON_STORE_STORE_INSTANCE_H
 

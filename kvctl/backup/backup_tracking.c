@@ -13,12 +13,12 @@
 #include "common/os/file.h"
 #include "config/value.h"
 #include "kvctl/backup/backup_source.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/backup/s3/s3_client.h"
 #include "kvctl/backup/s3/s3_location.h"
 #include "storaged/backup/backup_check.h"
 #include "storaged/backup/backup_folder.h"
-#include "kvctl/connect/advice.h"
 
 #define EVERY_MS_MIN 1000
 /* A job that names a new directory each day must not flood the metrics. */

@@ -3,10 +3,10 @@
 #include <unistd.h>
 
 #include "kvctl/backup/backup_tracking.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/backup/backup_create.h"
 #include "kvctl/cli/kvctl.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/shard/local_shard.h"
 #include "storaged/backup/backup_folder.h"
 #include "storaged/backup/pace.h"

@@ -7,8 +7,8 @@
 
 #include "common/base/nearest.h"
 #include "common/protocols/access/command_set.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/arguments.h"
-#include "kvctl/connect/advice.h"
 #include "common/protocols/binary/frame_format.h"
 
 /* Of the list of verbs. */

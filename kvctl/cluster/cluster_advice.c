@@ -4,11 +4,11 @@
 
 #include "common/codec/name_set.h"
 #include "common/ipc/cluster_report.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/amount_text.h"
 #include "kvctl/cluster/cluster.h"
 #include "kvctl/cli/field.h"
 #include "common/protocols/status/cluster_voters.h"
-#include "kvctl/connect/advice.h"
 
 /* A busy disk may keep silent for less than that. */
 #define DISK_WAIT_MS 1000

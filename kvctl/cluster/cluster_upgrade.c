@@ -9,13 +9,13 @@
 #include "common/base/version.h"
 #include "common/os/sleep.h"
 #include "common/client/moment.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cluster/cluster.h"
 #include "kvctl/cli/connections_text.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/cli/output.h"
-#include "kvctl/connect/advice.h"
 
 #define MEMBERS_MAX 16
 

@@ -9,8 +9,6 @@
 
 #include "common/os/path.h"
 
-struct arguments;
-
 enum endpoint_source {
 	ENDPOINT_OF_LOCAL_NODE,
 	ENDPOINT_OF_USER, /* the option, the variable or the file */
@@ -18,8 +16,6 @@ enum endpoint_source {
 };
 
 struct chosen_store {
-	const struct arguments *arguments; /* borrowed; NULL outside a run */
-	bool is_chosen;
 	/* With commas between. NULL: the local node's supervisor has it. */
 	char *endpoints;
 	enum endpoint_source source;

@@ -56,7 +56,7 @@ enum status control_ask(const struct kvctl *kvctl, const char *request,
 enum status control_ask_at(const char *runtime, uint64_t timeout_ms,
     const char *request, json_t **answer, struct error *err) MUST_CHECK;
 
-/* Returns the endpoint in a reply to `status`, borrowed; NULL if it has none. */
+/* Returns the endpoint in a reply to `status`, borrowed, or NULL. */
 const char *control_find_port(const json_t *status);
 
 /* UNAVAILABLE: says that no node answers there. */

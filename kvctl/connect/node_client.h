@@ -129,7 +129,7 @@ enum port_owner {
 /* Uses no TLS and sends no secret: the port may be another program's. */
 enum port_owner node_client_find_port_owner(const char *endpoint);
 
-/* Completes chosen_store.h with the local node's port, if it has no endpoint. */
+/* Gives chosen_store.h the local node's port, if it has no endpoint. */
 enum status node_client_find_endpoints(
     const struct kvctl *kvctl, struct error *err) MUST_CHECK;
 

@@ -145,7 +145,7 @@ topology_has_endpoint(
 	return false;
 }
 
-/* A node knows only the host of a member that it has not met since its start. */
+/* Of a member that is down since its start, a node knows only the host. */
 static bool
 topology_has_host(const struct topology *topology,
     const struct local_node *node, struct endpoint *endpoint)

@@ -17,8 +17,8 @@
 #include "common/os/path.h"
 #include "common/os/sleep.h"
 #include "common/client/moment.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/kvctl.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/connect/control.h"
 #include "kvctl/cli/field.h"
 

@@ -287,7 +287,6 @@ store_rule_apply(const struct kvctl *kvctl)
 		return EXIT_DONE;
 	if (environment_check_names(environ, &err) != STATUS_OK)
 		return kvctl_say(EXIT_MISUSED, "%s", err.text);
-	chosen_store.is_chosen = true;
 	if (apply_options(kvctl))
 		return EXIT_DONE;
 	code = choose_store(&choice);

@@ -20,7 +20,7 @@
 #include "common/os/path.h"
 #include "common/os/process_rank.h"
 #include "kvctl/backup/backup_tracking.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/connect/control.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"

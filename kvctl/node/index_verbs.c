@@ -1,8 +1,8 @@
 /* kvctl index list. */
 #include "common/ipc/index_status.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/output.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/connect/remote_facts.h"
 #include "kvctl/node/facts_source.h"
 #include "common/protocols/status/node_facts.h"

@@ -1,7 +1,7 @@
 #include "kvctl/node/password_report.h"
 
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/field.h"
-#include "kvctl/connect/advice.h"
 
 static const struct {
 	const char *word;

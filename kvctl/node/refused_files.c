@@ -1,7 +1,7 @@
 #include "kvctl/node/refused_files.h"
 
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/field.h"
-#include "kvctl/connect/advice.h"
 
 void
 refused_files_add_warnings(const json_t *status, json_t *warnings)

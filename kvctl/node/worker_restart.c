@@ -6,12 +6,12 @@
 
 #include "common/os/sleep.h"
 #include "common/client/moment.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cli/connections_text.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/cli/output.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/connect/control.h"
 
 #define NAME_BYTES_MAX 128

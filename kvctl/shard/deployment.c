@@ -5,7 +5,7 @@
 
 #include "common/base/mem.h"
 #include "common/engine/shard/shard_instance.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/shard/shard_addresses.h"
 

@@ -2,8 +2,8 @@
 #include <stdio.h>
 
 #include "common/engine/shard/move_step.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/output.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/shard/move_report.h"
 #include "kvctl/shard/shard_writes.h"
 #include "kvctl/shard/slot_text.h"

@@ -1,9 +1,9 @@
 #include "kvctl/shard/move_checks.h"
 
 #include "common/engine/command/format_floor.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/amount_text.h"
 #include "kvctl/cli/field.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/migrate/target/import_mark.h"
 #include "kvctl/shard/shard_addresses.h"

@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/amount_text.h"
 #include "kvctl/cli/field.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/shard/shard_figures.h"
 #include "kvctl/shard/shard_removal.h"
 #include "kvctl/shard/slot_text.h"

@@ -7,8 +7,8 @@
 
 #include "common/base/mem.h"
 #include "common/engine/shard/move_step.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/output.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/shard/byte_balance.h"
 #include "kvctl/shard/move_checks.h"
 #include "kvctl/shard/move_report.h"

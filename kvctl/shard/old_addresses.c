@@ -6,7 +6,7 @@
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/shard/shard_addresses.h"
 

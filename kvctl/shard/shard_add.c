@@ -4,8 +4,8 @@
 #include <unistd.h>
 
 #include "common/os/sleep.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/output.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/shard/shard_addresses.h"
 #include "kvctl/shard/shard_figures.h"
 #include "kvctl/shard/shard_joining.h"

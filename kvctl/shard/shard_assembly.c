@@ -12,7 +12,7 @@
 #include "common/engine/shard/shard_fence.h"
 #include "common/engine/shard/shard_instance.h"
 #include "common/client/failover.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/db/unfinished_import.h"
 #include "kvctl/shard/old_addresses.h"

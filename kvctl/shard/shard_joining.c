@@ -6,7 +6,7 @@
 #include "common/os/clock.h"
 #include "common/os/sleep.h"
 #include "common/client/moment.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/connect/stored_indexes.h"
 
 /* A row has this problem until a sharder has tried the shard's addresses. */

@@ -12,7 +12,7 @@
 #include "common/client/failover.h"
 #include "common/client/moment.h"
 #include "common/client/store_mark.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_reply.h"

@@ -1,7 +1,7 @@
 #include "kvctl/shard/shard_problems.h"
 
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/field.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/shard/shard_joining.h"
 #include "kvctl/shard/shard_settings.h"
 

@@ -6,7 +6,7 @@
 #include "common/base/arithmetic.h"
 #include "common/engine/command/features.h"
 #include "common/engine/shard/shard_fence.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/shard/old_addresses.h"
 #include "kvctl/shard/rejoin_moves.h"
 #include "kvctl/shard/rejoin_slots.h"

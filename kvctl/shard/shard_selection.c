@@ -3,8 +3,8 @@
 #include "common/base/mem.h"
 #include "common/engine/shard/slot.h"
 #include "common/client/failover.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/arguments.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/shard/deployment.h"
 

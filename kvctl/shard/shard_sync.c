@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/output.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/shard/deployment.h"
 
 /* The number of attempts while other clients change the settings. */

@@ -2,8 +2,8 @@
 
 #include "common/base/text.h"
 #include "common/client/moment.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/arguments.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/migrate/export/export_redis.h"
 #include "kvctl/migrate/export/export_writer.h"

@@ -9,8 +9,8 @@
 
 #include "common/base/arithmetic.h"
 #include "common/os/file.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/temporary_file.h"
-#include "kvctl/connect/advice.h"
 
 #define COPY_BYTES (64u << 10)
 #define IDLE_MS 10

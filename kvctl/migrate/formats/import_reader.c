@@ -10,7 +10,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/encoding.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/migrate/formats/import_commands.h"
 #include "kvctl/migrate/formats/import_csv.h"
 #include "kvctl/migrate/formats/import_dump.h"

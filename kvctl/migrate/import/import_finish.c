@@ -6,7 +6,7 @@
 #include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/os/sleep.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/migrate/loader/import_documents.h"
 #include "kvctl/migrate/loader/import_run.h"
 #include "kvctl/migrate/target/deadline_pass.h"

@@ -6,9 +6,9 @@
 
 #include "common/base/status.h"
 
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cli/temporary_file.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/migrate/import/import_aof.h"
 #include "kvctl/migrate/import/import_finish.h"

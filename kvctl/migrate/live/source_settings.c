@@ -8,7 +8,7 @@
 #include "common/base/text.h"
 #include "common/client/redis/redis_address.h"
 #include "common/client/redis/redis_client.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/migrate/live/setup_pass.h"
 
 #define EVENTS "notify-keyspace-events"

@@ -1,7 +1,7 @@
 #include "kvctl/migrate/loader/import_targets.h"
 
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/arguments.h"
-#include "kvctl/connect/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/migrate/target/target_set.h"
 #include "kvctl/shard/deployment.h"

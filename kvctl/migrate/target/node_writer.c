@@ -13,7 +13,7 @@
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
 #include "common/protocols/resp/resp_writer.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 
 /* The entries in flight. A single one may have more bytes. */
 #define PIPELINE_COUNT_MAX 16384u

@@ -7,7 +7,7 @@
 #include "common/base/limits.h"
 #include "common/engine/shard/shard_report.h"
 #include "common/engine/shard/slot_table.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/migrate/target/function_libraries.h"
 #include "common/client/redis/redis_client.h"
 #include "common/protocols/binary/frame_format.h"

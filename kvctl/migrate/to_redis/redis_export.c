@@ -23,7 +23,7 @@
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/migrate/to_redis/redis_export_private.h"
 
 /* Events that are taken at a time, and the memory that their keys may have. */

@@ -28,4 +28,5 @@ def enter_own_host() -> None:
         raise unittest.SkipTest(
             "no network namespace: " + os.strerror(ctypes.get_errno()))
     with socket.socket() as control:
-        fcntl.ioctl(control, SIOCSIFFLAGS, struct.pack("16sH22x", b"lo", IFF_UP))
+        fcntl.ioctl(control, SIOCSIFFLAGS,
+                    struct.pack("16sH22x", b"lo", IFF_UP))

@@ -1,18 +1,29 @@
-#include "kvctl/connect/advice.h"
+#include "kvctl/cli/advice.h"
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "kvctl/cli/shell_word.h"
 #include "kvctl/cli/verbs.h"
-#include "kvctl/connect/chosen_store.h"
-#include "kvctl/connect/client_config.h"
 
 #define WORD_BYTES_MAX 32
+
+static const char *const *options; /* NULL outside a run */
+static const char *endpoints; /* NULL: the advice needs none */
+
+void
+advice_set_store(const struct arguments *arguments, const char *variable)
+{
+	options = arguments != NULL ? arguments->options : NULL;
+	endpoints = variable != NULL && variable[0] != '\0' ? variable : NULL;
+	if (options != NULL &&
+	    (options[OPTION_ENDPOINT] != NULL ||
+		options[OPTION_DATA_DIR] != NULL))
+		endpoints = options[OPTION_ENDPOINT];
+}
 
 static const struct verb *
 find_verb(const char *command)
@@ -35,27 +46,9 @@ append_option(struct buffer *out, const struct verb *verb, enum option option,
 	shell_word_append(out, value);
 }
 
-/* A variable counts too, since it may have been set for this one command. */
-static const char *
-find_endpoints(void)
-{
-	const char *const *options = chosen_store.arguments->options;
-	const char *variable = getenv(CLIENT_ENDPOINT_VARIABLE);
-
-	if (options[OPTION_ENDPOINT] != NULL ||
-	    options[OPTION_DATA_DIR] != NULL)
-		return options[OPTION_ENDPOINT];
-	if (chosen_store.is_chosen && !chosen_store.is_remote)
-		return NULL;
-	return variable != NULL && variable[0] != '\0' ? variable : NULL;
-}
-
 static void
 append_store(struct buffer *out, const struct verb *verb)
 {
-	const char *const *options = chosen_store.arguments->options;
-	const char *endpoints = find_endpoints();
-
 	append_option(out, verb, OPTION_DB, options[OPTION_DB]);
 	append_option(out, verb, OPTION_DATA_DIR, options[OPTION_DATA_DIR]);
 	append_option(out, verb, OPTION_ENDPOINT, endpoints);
@@ -79,7 +72,7 @@ advice_format(const char *format, ...)
 	verb = find_verb(advice.text);
 	CHECK(verb != NULL);
 	buffer_printf(&text, "kvctl %s", advice.text);
-	if (chosen_store.arguments != NULL)
+	if (options != NULL)
 		append_store(&text, verb);
 	text_copy(advice.text, sizeof(advice.text), buffer_slice(&text));
 	buffer_deinit(&text);
