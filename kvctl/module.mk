@@ -34,6 +34,7 @@ $(call library,kvctl,\
     backup/restore/offer_text.c backup/restore/place_bucket.c \
     backup/restore/place_local.c backup/restore/planner_candidates.c \
     backup/restore/planner_rivals.c backup/restore/planner_shards.c \
+    backup/restore/planner_sets.c \
     backup/restore/planner_sources.c backup/restore/prune_spare.c \
     backup/restore/prune_verb.c backup/restore/restore_act.c \
     backup/restore/restore_offers.c backup/restore/restore_plan.c \

@@ -70,67 +70,6 @@ backup_archive_roll(const char *backup, const char *timeline,
 }
 
 static enum status
-stop_at_write(void *context, uint64_t first_sequence, const struct batch *batch,
-    struct error *err)
-{
-	uint64_t *write_ms = context;
-
-	if (batch->kind != BATCH_WRITES)
-		return STATUS_OK;
-	*write_ms = batch->stamp_ms;
-	return error_set(err, STATUS_SHUTDOWN, "one write is enough");
-}
-
-/* Returns the time of the first archived write after the backup; 0: none. */
-static uint64_t
-find_next_write(const char *path, const char *name)
-{
-	struct archive_source source = {
-	    .decode_entry = backup_archive_decode_entry};
-	const struct archive_timeline *timeline;
-	char folder[PATH_BYTES_MAX];
-	char archive[PATH_BYTES_MAX];
-	struct archive_backup backup;
-	struct archive_list list;
-	struct error ignored;
-	uint64_t write_ms = 0;
-
-	path_around(folder, path);
-	path_join(archive, folder, ARCHIVE_NAME);
-	if (archive_backup_read(folder, name, &backup, &ignored) != STATUS_OK ||
-	    archive_list_read(archive, &list, &ignored) != STATUS_OK)
-		return 0;
-	list.decode_entry = backup_archive_decode_entry;
-	timeline = archive_list_find(&list, &backup);
-	if (timeline != NULL) {
-		source.timeline = timeline->path;
-		source.store_id = backup.store_id;
-		(void)!archive_read_on(
-		    path, &source, stop_at_write, &write_ms, &ignored);
-	}
-	archive_list_deinit(&list);
-	return write_ms;
-}
-
-void
-backup_archive_note_newer(const char *backup)
-{
-	char *path = realpath(backup, NULL);
-	char first[TIME_TEXT_BYTES];
-	uint64_t write_ms = 0;
-
-	if (path != NULL && strlen(path) <= BACKUP_FOLDER_BYTES_MAX &&
-	    backup_is_name(strrchr(path, '/') + 1))
-		write_ms = find_next_write(path, strrchr(path, '/') + 1);
-	free(path);
-	time_text_format(write_ms, first);
-	if (write_ms > 0)
-		kvctl_note("the archive has newer writes, from %s on, which "
-			   "this restore leaves out; --until now includes them",
-		    first);
-}
-
-static enum status
 note_time(void *context, uint64_t first_sequence, const struct batch *batch,
     struct error *err)
 {

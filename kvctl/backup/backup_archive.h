@@ -19,9 +19,6 @@ enum status backup_archive_decode_entry(struct slice record,
 enum status backup_archive_roll(const char *backup, const char *timeline,
     struct archive_restore *restore, struct error *err) MUST_CHECK;
 
-/* Prints a note if the archive beside a backup has later writes. */
-void backup_archive_note_newer(const char *backup);
-
 /*
  * Reads the timeline from the backup on, and sets *out_ms to the time of its
  * last record. After a failure, that is the last one before the gap; 0: none.

@@ -137,7 +137,7 @@ backup_create_from(const struct kvctl *kvctl, struct backup_source *source,
 	if (source->provenance.is_recorded &&
 	    provenance_write(source->checkpoint, &source->provenance, err) !=
 		STATUS_OK)
-		kvctl_note("the backup will not record its node and shard: %s",
+		kvctl_warn("the backup will not record its node and shard: %s",
 		    err->text);
 	if (strcmp(kvctl->words[0], "-") == 0)
 		return create_as_stream(source, &pace, err);

@@ -131,7 +131,7 @@ backup_source_note(const struct backup_source *source, struct error *err)
 	    text, sizeof(text), "%012" PRIu64 "\n", source->made_ms / 1000);
 
 	if (backup_source_is_stale(source)) {
-		kvctl_warn(
+		kvctl_shortfall(
 		    "the backup was made, but %s", source->staleness.text);
 		return STATUS_OK;
 	}

@@ -51,7 +51,7 @@ backup_source_is_stale(const struct backup_source *source)
 	return source->staleness.code != STATUS_OK;
 }
 
-/* Records the time of a finished backup, or warns that it is stale. */
+/* Records the time of a finished backup, or a shortfall if it is stale. */
 enum status backup_source_note(
     const struct backup_source *source, struct error *err) MUST_CHECK;
 

@@ -115,7 +115,7 @@ backup_tracking_name(
 static void
 note_untracked(const struct error *err)
 {
-	kvctl_note(
+	kvctl_warn(
 	    "the node's status will not reflect this target: %s", err->text);
 }
 

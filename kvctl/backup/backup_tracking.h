@@ -2,8 +2,8 @@
  * backup_tracking - keeps a node's records of its backup targets up to date
  * (common/store/backup_target.h), and retires them.
  *
- * Failure  A record that cannot be written fails no backup. It gets a note, and
- *          the target is later reported as overdue.
+ * Failure  A record that cannot be written fails no backup. It gets a warning,
+ *          and the target is later reported as overdue.
  */
 #ifndef KVCTL_BACKUP_BACKUP_TRACKING_H
 #define KVCTL_BACKUP_BACKUP_TRACKING_H

@@ -60,7 +60,7 @@ _Static_assert(OPTION_COUNT <= 2 * 64, "two masks hold all options");
 	"shows\n"                                                             \
 	"  --shard N      only this shard of a deployment\n"                  \
 	"  --without N,...\n"                                                 \
-	"                 with --until: leave out these shards, and lose "    \
+	"                 leave out these shards' archives, and lose "        \
 	"their keys\n" ARCHIVE
 
 #define DATABASE "  --db N         database number (default: 0)\n"

@@ -75,6 +75,15 @@ prune_timeline(const struct pruning *pruning, size_t *count, struct error *err)
 }
 
 enum status
+archive_prune_timeline(const struct archive_timeline *timeline,
+    const struct archive_backup *oldest, uint64_t time_ms, size_t *count,
+    struct error *err)
+{
+	return prune_timeline(
+	    &(struct pruning){timeline, oldest, time_ms / 1000}, count, err);
+}
+
+enum status
 archive_prune(const char *archive, const struct archive_backup *oldest,
     uint64_t time_ms, size_t *count, struct error *err)
 {
@@ -94,9 +103,8 @@ archive_prune(const char *archive, const struct archive_backup *oldest,
 			continue;
 		/* No backup that is left belongs to one that ended before. */
 		if (timeline == current)
-			(void)!prune_timeline(
-			    &(struct pruning){timeline, oldest, time_ms / 1000},
-			    count, err);
+			(void)!archive_prune_timeline(
+			    timeline, oldest, time_ms, count, err);
 		else if (timeline->complete_ms < time_ms)
 			(void)!file_tree_remove(timeline->path, err);
 	}

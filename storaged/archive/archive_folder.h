@@ -11,6 +11,7 @@
 #include "common/base/status.h"
 
 struct archive_backup;
+struct archive_timeline;
 
 /* The name of an archive inside a directory of backups. */
 #define ARCHIVE_NAME "archive"
@@ -31,5 +32,10 @@ archive_complete(const char *data_directory, struct error *err) MUST_CHECK;
 enum status
 archive_prune(const char *archive, const struct archive_backup *oldest,
     uint64_t time_ms, size_t *count, struct error *err) MUST_CHECK;
+
+/* The same for one timeline and its oldest backup. Adds to *count. */
+enum status archive_prune_timeline(const struct archive_timeline *timeline,
+    const struct archive_backup *oldest, uint64_t time_ms, size_t *count,
+    struct error *err) MUST_CHECK;
 
 #endif

@@ -55,9 +55,18 @@ static struct restore_request
 request_now(void)
 {
 	return (struct restore_request){.url = PAST_URL,
-	    .has_moment = past.has_archives,
-	    .is_now = past.has_archives,
+	    .has_moment = true,
+	    .is_now = true,
 	    .until_ms = past.now_ms};
+}
+
+static struct restore_request
+request_default(void)
+{
+	struct restore_request request = request_now();
+
+	request.is_default = true;
+	return request;
 }
 
 /* Picks a time near a backup, a step of a move, or the end of an archive. */
@@ -68,8 +77,10 @@ request_any(void)
 	struct restore_request request = request_now();
 	uint64_t roll = rng_below(rng, 4);
 
-	if (roll == 0 || past.backup_count == 0 || !past.has_archives)
-		return request;
+	if (past.backup_count == 0 || !past.has_archives)
+		return request_default();
+	if (roll == 0)
+		return rng_below(rng, 2) == 0 ? request : request_default();
 	if (roll == 1 && past.move_count > 0)
 		request.until_ms =
 		    past.moves[rng_below(rng, past.move_count)]
@@ -93,8 +104,9 @@ has_moment(const struct past_node *node, uint64_t until_ms)
 	for (size_t i = 0; i < past.backup_count; i++) {
 		const struct past_backup *backup = &past.backups[i];
 
-		if (backup->node == node && !backup->is_incomplete &&
-		    !backup->is_pruned && backup->made_ms < until_ms &&
+		if (backup->node == node && node->has_archive &&
+		    !backup->is_incomplete && !backup->is_pruned &&
+		    backup->made_ms < until_ms &&
 		    past_reach_ms(backup) >= until_ms)
 			return true;
 	}
@@ -208,11 +220,108 @@ check_choice(void)
 
 		check_plan(&request, &plan);
 		for (unsigned line = 0;
-		     request.has_moment && line < past.line_count; line++)
+		     plan.has_moment && line < past.line_count; line++)
 			EXPECT(line == own || !is_rival(line, plan.until_ms));
 		checked_count++;
 	}
 	restore_plan_deinit(&plan);
+}
+
+/* Returns the time of the node's last write in the target; 0: it has none. */
+static uint64_t
+find_held_ms(const struct past_node *node, uint64_t until_ms)
+{
+	uint64_t held_ms = 0;
+
+	for (size_t i = 0; i < past.backup_count; i++) {
+		const struct past_backup *backup = &past.backups[i];
+
+		if (backup->is_pruned)
+			continue;
+		if (backup->node == node && backup->made_ms < until_ms)
+			held_ms = u64_max(held_ms, backup->made_ms - 1);
+		/* A store's backups lead to its archives. */
+		if (node->has_archive && node->begin_ms < until_ms &&
+		    backup->node->store == node->store)
+			held_ms = u64_max(
+			    held_ms, u64_min(node->written_ms, until_ms - 1));
+	}
+	return held_ms;
+}
+
+/* Returns false if the restore would refuse the plan after all. */
+static bool
+exits_with_zero(const struct restore_plan *plan)
+{
+	for (size_t i = 0; plan->has_moment && i < plan->count; i++) {
+		const struct past_backup *backup =
+		    past_survey_backup(plan->sources[i].backup);
+
+		if (past_reach_ms(backup) <
+		    u64_min(plan->until_ms, backup->node->archived_ms))
+			return false;
+	}
+	return is_complete(plan) && plan->last_ms == 0;
+}
+
+/* Returns the time before which the plan has all writes of the shard. */
+static uint64_t
+find_restored_ms(const struct restore_plan *plan, unsigned shard)
+{
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct past_backup *backup =
+		    past_survey_backup(plan->sources[i].backup);
+
+		if (backup->node->shard == shard)
+			return plan->has_moment
+			    ? u64_max(backup->made_ms,
+				  u64_min(
+				      plan->until_ms, past_reach_ms(backup)))
+			    : backup->made_ms;
+	}
+	/* check_shards() shows that it has no slots. */
+	return UINT64_MAX;
+}
+
+static void
+check_nothing_lost(void)
+{
+	struct restore_request request = request_any();
+	struct restore_plan plan;
+	bool is_done = make_plan(&request, &plan) && exits_with_zero(&plan) &&
+	    (past.shard_count == 0 || !has_only_unjoined(&request, &plan));
+
+	for (size_t i = 0; is_done && i < past.node_count; i++) {
+		const struct past_node *node = &past.nodes[i];
+		uint64_t held_ms = find_held_ms(
+		    node, request.is_default ? UINT64_MAX : plan.until_ms);
+
+		/* A shard takes no write before it has joined. */
+		if (held_ms == 0 || (past.shard_count > 0 && !node->has_joined))
+			continue;
+		EXPECT(
+		    node->line == past_survey_node(plan.sources->branch)->line);
+		EXPECT(held_ms < find_restored_ms(&plan, node->shard));
+	}
+	checked_count += is_done;
+	restore_plan_deinit(&plan);
+}
+
+static void
+check_default_progress(void)
+{
+	const struct restore_request request = request_default();
+	struct restore_plan plan;
+
+	if (past.line_count > 1 || past.shard_count > 0 ||
+	    past.member_count > 1 || past.backup_count == 0 ||
+	    past.backups[past.backup_count - 1].node !=
+		&past.nodes[past.node_count - 1])
+		return;
+	EXPECT(make_plan(&request, &plan));
+	EXPECT(plan.has_moment == past.has_archives);
+	restore_plan_deinit(&plan);
+	checked_count++;
 }
 
 /* Only a complete backup shows which cluster an old release's node was in. */
@@ -270,7 +379,7 @@ check_offer(void *context, const struct restore_offer *offer)
 	check_plan(&request, &plan);
 	backup = past_survey_backup(plan.sources->backup);
 	EXPECT(is_complete(&plan));
-	EXPECT(!request.has_moment ||
+	EXPECT(!plan.has_moment ||
 	    past_reach_ms(backup) >=
 		u64_min(plan.until_ms, backup->node->archived_ms));
 	restore_plan_deinit(&plan);
@@ -293,7 +402,7 @@ check_refusal(void)
 		EXPECT(count >= 2);
 	} else if (plan.last_ms > 0) {
 		offers.request.until_ms = plan.last_ms;
-		offers.request.is_now = false;
+		offers.request.is_now = offers.request.is_default = false;
 		EXPECT(make_plan(&offers.request, &last) || last.needs_choice);
 		EXPECT(last.last_ms == 0);
 		restore_plan_deinit(&last);
@@ -315,14 +424,15 @@ check_listing(void)
 	EXPECT(count > 0 || survey.place_count == 0);
 }
 
-/* Returns the time of the store's first complete backup among the newest. */
+/* Returns the time of the history's first complete backup among the newest. */
 static uint64_t
 find_horizon_ms(const struct past_node *node, uint64_t keep)
 {
 	uint64_t horizon_ms = UINT64_MAX;
 
 	for (size_t i = past.backup_count; keep > 0 && i-- > 0;) {
-		if (past.backups[i].node->store != node->store)
+		if (past.backups[i].node->store != node->store ||
+		    past.backups[i].node->line != node->line)
 			continue;
 		keep--;
 		if (!past.backups[i].is_incomplete)
@@ -336,18 +446,18 @@ prune(uint64_t keep)
 {
 	for (size_t i = 0; i < survey.place_count; i++) {
 		const struct place *place = survey.places[i];
-		bool is_kept[PAST_BACKUPS_MAX];
+		struct prune_verdict verdicts[PAST_BACKUPS_MAX] = {0};
 		struct buffer notes = {0};
 		struct error err;
 
 		ASSERT_OK(prune_spare_decide(&survey, place,
 			      &(struct backup_retention){.count = keep},
-			      is_kept, &notes, &err),
+			      verdicts, &notes, &err),
 		    &err);
 		for (size_t k = 0; k < place->backup_count; k++) {
 			past_survey_backup(&place->backups[k])->is_pruned =
-			    !is_kept[k];
-			checked_count += !is_kept[k];
+			    !verdicts[k].is_kept;
+			checked_count += !verdicts[k].is_kept;
 		}
 		buffer_deinit(&notes);
 	}
@@ -379,34 +489,28 @@ check_kept_moments(void)
 	}
 }
 
-/*
- * Production and one copy of it are rivals, and have run within a week. A prune
- * sees one place, so it cannot know that of a cluster without archives.
- */
-static bool
-is_recent_fork(const struct branch_list *rivals)
+/* Returns how many later backups the same store has in the same line. */
+static uint64_t
+count_later(size_t index)
 {
-	return rivals->count == 2 && past.line_count == 2 &&
-	    (past.has_archives || past.member_count == 1) &&
-	    history_is_same_store(rivals->branches[0], rivals->branches[1]) &&
-	    past.now_ms < past.begin_ms + HISTORY_GRACE_MS;
+	const struct past_node *own = past.backups[index].node;
+	uint64_t count = 0;
+
+	for (size_t i = index + 1; i < past.backup_count; i++)
+		count += past.backups[i].node->store == own->store &&
+		    past.backups[i].node->line == own->line;
+	return count;
 }
 
 static void
-check_original_survives(void)
+check_each_history_survives(void)
 {
-	struct restore_request request = request_now();
-	struct restore_plan plan;
-	bool is_fork =
-	    !make_plan(&request, &plan) && is_recent_fork(&plan.rivals);
+	uint64_t keep = 1 + rng_below(&past.rng, 3);
 
-	restore_plan_deinit(&plan);
-	if (!is_fork)
-		return;
-	prune(1);
-	EXPECT(!make_plan(&request, &plan) ||
-	    past_survey_node(plan.sources->branch)->line == 0);
-	restore_plan_deinit(&plan);
+	prune(keep);
+	for (size_t i = 0; i < past.backup_count; i++)
+		EXPECT(!past.backups[i].is_pruned || count_later(i) >= keep);
+	check_nothing_lost();
 }
 
 static enum status
@@ -427,21 +531,21 @@ check_prune_in_outage(void)
 	failing.check = fail_check;
 	for (size_t i = 0; i < survey.place_count; i++) {
 		const struct place *place = survey.places[i];
-		bool is_needed[PAST_BACKUPS_MAX];
-		bool is_kept[PAST_BACKUPS_MAX];
+		struct prune_verdict needed[PAST_BACKUPS_MAX] = {0};
+		struct prune_verdict verdicts[PAST_BACKUPS_MAX] = {0};
 		enum status status;
 		struct error err;
 
-		ASSERT_OK(prune_spare_decide(&survey, place, &retention,
-			      is_needed, &notes, &err),
+		ASSERT_OK(prune_spare_decide(
+			      &survey, place, &retention, needed, &notes, &err),
 		    &err);
 		survey.probes = &failing;
 		status = prune_spare_decide(
-		    &survey, place, &retention, is_kept, &notes, &err);
+		    &survey, place, &retention, verdicts, &notes, &err);
 		survey.probes = working;
 		for (size_t k = 0; k < place->backup_count; k++)
-			EXPECT(
-			    status != STATUS_OK || is_kept[k] || !is_needed[k]);
+			EXPECT(status != STATUS_OK || verdicts[k].is_kept ||
+			    !needed[k].is_kept);
 		checked_count += status != STATUS_OK;
 	}
 	buffer_deinit(&notes);
@@ -471,6 +575,18 @@ a_plan_has_each_slot_once_at_one_moment_of_one_history(void)
 }
 
 static void
+a_restore_that_succeeds_has_every_write_that_the_target_holds(void)
+{
+	run(check_nothing_lost, MOMENT_COUNT, "restores");
+}
+
+static void
+a_sole_history_needs_no_option(void)
+{
+	run(check_default_progress, 1, "restores");
+}
+
+static void
 a_sole_history_is_restored_whenever_a_member_has_the_moment(void)
 {
 	run(check_progress, MOMENT_COUNT, "stored moments");
@@ -497,7 +613,7 @@ a_prune_keeps_what_the_kept_moments_need(void)
 static void
 a_prune_does_not_let_a_copy_win(void)
 {
-	run(check_original_survives, 1, "pruned backups of rivals");
+	run(check_each_history_survives, 1, "prunes and restores");
 }
 
 static void
@@ -513,6 +629,9 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_plan_has_each_slot_once_at_one_moment_of_one_history),
 	    SUITE_CASE(
 		a_sole_history_is_restored_whenever_a_member_has_the_moment),
+	    SUITE_CASE(
+		a_restore_that_succeeds_has_every_write_that_the_target_holds),
+	    SUITE_CASE(a_sole_history_needs_no_option),
 	    SUITE_CASE(each_command_of_a_refusal_yields_a_plan),
 	    SUITE_CASE(each_command_of_a_listing_yields_a_plan),
 	    SUITE_CASE(a_prune_keeps_what_the_kept_moments_need),

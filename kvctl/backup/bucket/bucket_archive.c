@@ -73,7 +73,7 @@ bucket_archive_download_all(struct s3_client *client,
 		if (only != NULL && timeline != own)
 			continue;
 		if (timeline->segments.damage.code != STATUS_OK)
-			kvctl_note("%s", timeline->segments.damage.text);
+			kvctl_shortfall("%s", timeline->segments.damage.text);
 		path_join(directory, archive, timeline->place.name);
 		status = timeline_download_all(timeline,
 		    timeline == own && only == NULL

@@ -155,7 +155,8 @@ bucket_timeline_last_write(
 		    timeline_segments_piece(&timeline->segments, i);
 
 		status = bucket_timeline_get(timeline, &piece, &content, err);
-		*out_ms = record_find_last_write(content.segment, piece.is_log);
+		*out_ms = record_find_last_write(content.segment, piece.is_log)
+			      .stamp_ms;
 	}
 	buffer_deinit(&content.bytes);
 	return status == STATUS_CORRUPT ? STATUS_OK : status;

@@ -15,6 +15,6 @@ damage_flag_set(struct s3_client *client, const char *key, bool is_set)
 	/* With a key, s3_put() would mark the prefix as encrypted. */
 	if ((is_set ? s3_upload_run(client, key, &empty, false, &err)
 		    : s3_delete(client, key, &err)) != STATUS_OK)
-		kvctl_note(
+		kvctl_warn(
 		    "cannot record the finding in the bucket: %s", err.text);
 }

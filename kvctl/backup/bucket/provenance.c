@@ -57,6 +57,9 @@ provenance_encode(const struct provenance *provenance, json_t *parent)
 	    node, sizeof(node), slice_of_string(provenance->node));
 	object = json_pack("{s:s, s:o}", "node", node, "instance",
 	    json_sprintf("%016" PRIx64, provenance->instance_id));
+	if (provenance->directory_id != 0)
+		json_object_set_new(object, "directory",
+		    json_sprintf("%016" PRIx64, provenance->directory_id));
 	encode_number(object, "keys", provenance->key_count);
 	encode_number(object, "interval_ms", provenance->interval_ms);
 	if (provenance->table != NULL)
@@ -102,9 +105,12 @@ provenance_decode(const json_t *parent, struct provenance *out)
 {
 	const json_t *object = json_object_get(parent, MEMBER_NAME);
 	const char *instance = field_text(object, "instance");
+	const char *directory = field_text(object, "directory");
 	struct provenance found = {
 	    .is_recorded = true, .instance_id = strtoull(instance, NULL, 16)};
 
+	if (bucket_is_hex(directory, INSTANCE_DIGITS))
+		found.directory_id = strtoull(directory, NULL, 16);
 	s3_copy_printable(found.node, sizeof(found.node),
 	    slice_of_string(field_text(object, "node")));
 	*out = bucket_is_hex(instance, INSTANCE_DIGITS) &&

@@ -29,6 +29,8 @@ struct provenance {
 	 * (common/engine/shard/README.md), also if it is no shard. 0: unknown.
 	 */
 	uint64_t instance_id;
+	/* Of the data directory, which keeps it in a cluster. 0: unknown. */
+	uint64_t directory_id;
 	uint64_t key_count; /* an estimate, of all databases */
 	uint64_t interval_ms; /* backup.archive_interval; 0: unknown */
 	struct slot_table *table; /* NULL: the store is not a shard */

@@ -7,6 +7,7 @@
 #include "common/os/clock.h"
 #include "common/os/time_note.h"
 #include "common/engine/shard/shard_report.h"
+#include "common/store/store_instance.h"
 #include "common/store/store_mark.h"
 #include "common/client/client.h"
 #include "kvctl/cli/kvctl.h"
@@ -81,11 +82,15 @@ provenance_query_checkpoint(const struct kvctl *kvctl,
     const char *data_directory, const char *checkpoint, struct provenance *out)
 {
 	struct shard_report report;
+	struct error ignored;
 
 	provenance_inspect(checkpoint, out);
 	if (!out->is_recorded)
 		return;
 	(void)local_shard_read_report(kvctl, LOCAL_SHARD_TIMEOUT_MS, &report);
 	describe_node(&report, data_directory, out);
+	if (store_instance_read(data_directory, &out->directory_id, &ignored) !=
+	    STATUS_OK)
+		out->directory_id = 0;
 	shard_report_deinit(&report);
 }

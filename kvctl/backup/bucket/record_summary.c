@@ -44,21 +44,21 @@ record_summarize(const struct segment_record *record, bool is_log)
 	return summary;
 }
 
-uint64_t
+struct record_summary
 record_find_last_write(struct slice segment, bool is_log)
 {
 	struct segment_reader reader;
 	struct segment_record record;
-	uint64_t write_ms = 0;
+	struct record_summary last = {0};
 
 	if (!segment_reader_init(&reader, segment))
-		return 0;
+		return last;
 	while (segment_reader_next(&reader, &record)) {
 		struct record_summary summary =
 		    record_summarize(&record, is_log);
 
 		if (summary.is_write)
-			write_ms = summary.stamp_ms;
+			last = summary;
 	}
-	return write_ms;
+	return last;
 }

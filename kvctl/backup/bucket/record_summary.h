@@ -24,7 +24,7 @@ struct record_summary {
 struct record_summary
 record_summarize(const struct segment_record *record, bool is_log);
 
-/* Returns the stamp of the last intact write in a segment; 0 if none. */
-uint64_t record_find_last_write(struct slice segment, bool is_log);
+/* Returns the last intact write in a segment; zeroed if there is none. */
+struct record_summary record_find_last_write(struct slice segment, bool is_log);
 
 #endif

@@ -82,8 +82,8 @@ store_piece(void *context, size_t index, const struct piece_content *content,
 	} else {
 		(void)error_copy(err, damage);
 		download->salvaged_ms = u64_max(download->salvaged_ms,
-		    record_find_last_write(
-			content->segment, link->piece.is_log));
+		    record_find_last_write(content->segment, link->piece.is_log)
+			.stamp_ms);
 	}
 	link->is_damaged = download->has_new_damage = true;
 	return error_copy(&download->damage, err);
@@ -183,8 +183,7 @@ check_break(struct download *download, size_t index, uint64_t *end_ms,
 		  "the latest moment before them is --until %s",
 		  end)
 	    : error_set(err, STATUS_CORRUPT,
-		  "the archive lacks the writes that follow the backup; omit "
-		  "--until to restore a backup alone");
+		  "the archive lacks the writes that follow the backup");
 }
 
 static enum status
@@ -263,7 +262,7 @@ download_all(struct download *download, struct error *err)
 			download->rebuild.number == 0, err) != STATUS_OK)
 			return err->code;
 		if (download->has_new_damage)
-			kvctl_note("%s", download->damage.text);
+			kvctl_shortfall("%s", download->damage.text);
 	} while (download->has_new_damage || pass_break(chain, &position));
 	return download->rebuild.number > 0
 	    ? write_notes(download, piece_chain_end_ms(chain), err)

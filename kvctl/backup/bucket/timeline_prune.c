@@ -7,8 +7,6 @@
 #include "kvctl/backup/bucket/bucket_catalog.h"
 #include "kvctl/backup/bucket/timeline_match.h"
 
-#define UNNEEDED UINT64_MAX
-
 /*
  * Finds the lowest position that a backup may need. Every backup from before
  * the timeline's end counts, and the newest timeline is always kept.
@@ -20,7 +18,7 @@ find_kept(const struct bucket_timelines *list,
 {
 	uint64_t now_s = clock_wall_ms(&clock_system) / 1000;
 
-	*out = UNNEEDED;
+	*out = TIMELINE_UNNEEDED;
 	for (size_t i = 0; i < catalog->list.count; i++) {
 		const struct archive_backup *backup =
 		    &catalog->indexes[i].position;
@@ -40,7 +38,8 @@ find_kept(const struct bucket_timelines *list,
 		if (is_concurrent || own == timeline)
 			*out = position;
 	}
-	if (*out == UNNEEDED && timeline == &list->timelines[list->count - 1])
+	if (*out == TIMELINE_UNNEEDED &&
+	    timeline == &list->timelines[list->count - 1])
 		*out = 0;
 	return STATUS_OK;
 }
@@ -90,7 +89,7 @@ prune_pieces(const struct timeline_place *place, uint64_t kept,
 		    old < list.count && list.pieces[old].last_position < kept)
 			old++;
 	}
-	if (old == list.count && old > 0 && kept != UNNEEDED)
+	if (old == list.count && old > 0 && kept != TIMELINE_UNNEEDED)
 		old--;
 	*first =
 	    old < list.count ? list.pieces[old] : (struct archive_piece){0};
@@ -107,7 +106,7 @@ prune_marks(
     const struct timeline_place *place, uint64_t kept, struct error *err)
 {
 	struct piece_pages pages = {.kind = PIECE_MARK};
-	size_t spared = kept == UNNEEDED ? 0 : 1;
+	size_t spared = kept == TIMELINE_UNNEEDED ? 0 : 1;
 	struct piece_list list = {0};
 	enum status status = STATUS_OK;
 
@@ -129,9 +128,9 @@ prune_segments(struct bucket_timeline *timeline, uint64_t kept,
 	const struct timeline_state *state = &timeline->segments.state;
 	size_t index = SIZE_MAX;
 
-	if (kept != UNNEEDED && state->count == 0)
+	if (kept != TIMELINE_UNNEEDED && state->count == 0)
 		return STATUS_OK;
-	if (kept != UNNEEDED &&
+	if (kept != TIMELINE_UNNEEDED &&
 	    (first->kind == PIECE_NONE || first->first_position > kept ||
 		first->last_sequence <
 		    state->segments[state->count - 1].last.sequence))
@@ -140,16 +139,13 @@ prune_segments(struct bucket_timeline *timeline, uint64_t kept,
 	    &timeline->place, &timeline->segments, index, count, err);
 }
 
-static enum status
-prune_timeline(const struct bucket_timelines *list,
-    struct bucket_timeline *timeline, const struct bucket_catalog *catalog,
+enum status
+timeline_prune_before(struct bucket_timeline *timeline, uint64_t kept,
     size_t *count, struct error *err)
 {
 	struct archive_piece first;
-	uint64_t kept;
 
-	if (find_kept(list, timeline, catalog, &kept, err) != STATUS_OK ||
-	    prune_pieces(&timeline->place, kept, &first, count, err) !=
+	if (prune_pieces(&timeline->place, kept, &first, count, err) !=
 		STATUS_OK ||
 	    prune_marks(&timeline->place, kept, err) != STATUS_OK)
 		return err->code;
@@ -166,9 +162,15 @@ timeline_prune_store(struct s3_client *client,
 	    bucket_timelines_read(client, store_id, &list, err);
 
 	*count = 0;
-	for (size_t i = 0; i < list.count && status == STATUS_OK; i++)
-		status = prune_timeline(
-		    &list, &list.timelines[i], catalog, count, err);
+	for (size_t i = 0; i < list.count && status == STATUS_OK; i++) {
+		struct bucket_timeline *timeline = &list.timelines[i];
+		uint64_t kept;
+
+		status = find_kept(&list, timeline, catalog, &kept, err);
+		if (status == STATUS_OK)
+			status =
+			    timeline_prune_before(timeline, kept, count, err);
+	}
 	bucket_timelines_deinit(&list);
 	return status;
 }

@@ -3,6 +3,10 @@
 #include <string.h>
 
 #include "common/base/arithmetic.h"
+#include "common/engine/command/sequence_jump.h"
+
+/* A node's archive may be this much behind its last backup. */
+#define ARCHIVE_LAG_MS (UINT64_C(5) * 60 * 1000)
 
 bool
 history_is_same_store(const struct branch *a, const struct branch *b)
@@ -60,13 +64,6 @@ is_same_instance(const struct branch *a, const struct branch *b)
 	    (a->instance_id != 0 && a->instance_id == b->instance_id);
 }
 
-/* Such a backup of 0.6.0 says nothing about the node that has made it. */
-static bool
-is_anonymous(const struct branch *branch)
-{
-	return !branch_has_archive(branch) && branch->instance_id == 0;
-}
-
 bool
 history_is_shared(const struct branch *a, const struct branch *b)
 {
@@ -79,7 +76,7 @@ history_is_shared(const struct branch *a, const struct branch *b)
 		return strcmp(a->timeline, b->timeline) == 0;
 	return is_same_instance(a, b) ||
 	    (is_same_store && a->place != b->place &&
-		(is_anonymous(a) || is_anonymous(b)));
+		(branch_is_anonymous(a) || branch_is_anonymous(b)));
 }
 
 static bool
@@ -142,34 +139,112 @@ begins_later(const struct branch *later, const struct branch *earlier)
 }
 
 /*
- * Returns true for a sole backup that is a rival of `other` only until that has
- * made a later one. A restore drill may leave such a backup.
+ * Without an instance, only the sequence shows a restore between two backups:
+ * it has fallen, or has jumped. That of a shard also jumps when slots move.
  */
 static bool
-is_stray(const struct branch *branch, const struct branch *other)
+has_rewound(const struct branch *later, const struct branch *earlier)
 {
-	return is_anonymous(branch) ||
-	    (!branch_has_archive(branch) &&
-		branch->begin_ms == branch->end_ms &&
-		branch_has_archive(other));
+	uint64_t from, to;
+
+	if (later->newest == NULL || earlier->newest == NULL ||
+	    later->newest->problem.code != STATUS_OK ||
+	    earlier->newest->problem.code != STATUS_OK ||
+	    !(branch_is_anonymous(later) || branch_is_anonymous(earlier)))
+		return false;
+	from = earlier->newest->position.sequence;
+	to = later->newest->position.sequence;
+	return to < from ||
+	    (history_shard(later) == 0 &&
+		sequence_distance(from, to) < to - from);
+}
+
+/* The properties that the nodes of two instances share. */
+struct kinship {
+	bool has_name;
+	bool has_directory;
+	bool has_archive; /* the earlier one's shows when it has ended */
+};
+
+static void
+compare_nodes(const struct branch *later, const struct branch *earlier,
+    uint64_t end_ms, struct kinship *out)
+{
+	out->has_name |= later->node[0] == '\0' || earlier->node[0] == '\0' ||
+	    strcmp(later->node, earlier->node) == 0;
+	/* A single node's instance is its directory. */
+	out->has_directory |= later->directory_id != 0 &&
+	    (later->directory_id == earlier->directory_id ||
+		later->directory_id == earlier->instance_id);
+	out->has_archive |= branch_has_archive(later) &&
+	    branch_has_archive(earlier) &&
+	    earlier->archived_ms + ARCHIVE_LAG_MS >= end_ms;
+}
+
+/*
+ * Returns true if an instance that began after another was last seen has
+ * replaced it. A drill also begins after production's last backup, so a pause
+ * in the backups proves nothing.
+ */
+static bool
+has_replaced(const struct branch_list *all, const struct branch *later,
+    const struct branch *earlier)
+{
+	uint64_t end_ms = history_end_ms(all, earlier);
+	struct kinship kinship = {0};
+
+	if (later->is_assigned)
+		return true;
+	for (size_t i = 0; i < all->count; i++) {
+		if (!is_same_instance(all->branches[i], later))
+			continue;
+		for (size_t k = 0; k < all->count; k++)
+			if (is_same_instance(all->branches[k], earlier))
+				compare_nodes(all->branches[i],
+				    all->branches[k], end_ms, &kinship);
+	}
+	return kinship.has_name &&
+	    (kinship.has_directory || kinship.has_archive ||
+		later->instance_id == 0 || earlier->instance_id == 0);
 }
 
 bool
 history_continues(const struct branch_list *all, const struct branch *later,
     const struct branch *earlier)
 {
-	if (later == earlier || !history_is_related(all, later, earlier))
+	if (later == earlier || earlier->is_rolled_back ||
+	    !history_is_related(all, later, earlier))
 		return false;
-	/* The node has begun a timeline, as after a rollback of its disk. */
+	/* The node has begun a timeline. */
 	if (is_same_instance(later, earlier))
 		return history_is_same_store(later, earlier) &&
 		    branch_has_archive(later) && begins_later(later, earlier) &&
 		    later->begin_ms >= earlier->end_ms;
-	if (is_stray(earlier, later) && later->newest != NULL &&
+	if (has_rewound(later, earlier))
+		return false;
+	if (branch_is_anonymous(earlier) && later->newest != NULL &&
 	    later->newest->entry.order * 1000 > earlier->end_ms)
 		return true;
 	return begins_later(later, earlier) &&
-	    history_begin_ms(all, later) >= history_end_ms(all, earlier);
+	    history_begin_ms(all, later) >= history_end_ms(all, earlier) &&
+	    has_replaced(all, later, earlier);
+}
+
+void
+history_collect(
+    const struct branch_list *all, struct branch *tip, struct branch_list *out)
+{
+	branch_list_add(out, tip);
+	for (size_t i = 0; i < out->count; i++)
+		for (size_t k = 0; k < all->count; k++) {
+			struct branch *other = all->branches[k];
+
+			if (!branch_list_has(out, other) &&
+			    ((i == 0 && history_is_shared(tip, other)) ||
+				history_continues(
+				    all, out->branches[i], other)))
+				branch_list_add(out, other);
+		}
 }
 
 void

@@ -2,9 +2,10 @@
  * history - how the branches of a survey relate to each other.
  *
  * A history is one line of writes. The members of a cluster share one. A
- * restored copy continues its source's history if that had stopped, and
- * otherwise forks it. A clone starts another. A history is represented by its
- * *tips*: those of its branches that no later one continues.
+ * restored copy continues its source's history only if the target shows that it
+ * has replaced the source, and otherwise forks it. A clone starts another. A
+ * history is represented by its *tips*: those of its branches that no later one
+ * continues.
  *
  * `all` is the list of the branches that are being considered.
  *
@@ -14,9 +15,6 @@
 #define KVCTL_BACKUP_RESTORE_HISTORY_H
 
 #include "kvctl/backup/restore/survey.h"
-
-/* How long the user may still want a history that another one has outlived. */
-#define HISTORY_GRACE_MS (UINT64_C(7) * 24 * 3600 * 1000)
 
 bool history_is_same_store(const struct branch *a, const struct branch *b);
 
@@ -48,6 +46,10 @@ history_end_ms(const struct branch_list *all, const struct branch *branch);
 
 /* Appends the tips. */
 void history_find_tips(const struct branch_list *all, struct branch_list *out);
+
+/* Fills an empty list with the branches of a tip's history, the tip first. */
+void history_collect(
+    const struct branch_list *all, struct branch *tip, struct branch_list *out);
 
 /* Appends one tip of each history among the tips, which may be only one. */
 void

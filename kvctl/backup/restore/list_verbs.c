@@ -285,7 +285,6 @@ print_commands(struct listing *listing)
 	    .request = {.url = listing->survey.url,
 		.has_moment = true,
 		.is_now = true,
-		.until_ms = listing->survey.now_ms,
 		.avoids_downloads = true},
 	    .keeps_url = listing->is_unpacked,
 	    .on_offer = print_offer,

@@ -74,7 +74,7 @@ describe_branch(FILE *file, const struct restore_offer *offer)
 {
 	const struct branch *branch = offer->branch;
 	uint64_t write_ms = branch->local != NULL
-	    ? place_local_last_write(branch)
+	    ? place_local_last_write(branch).stamp_ms
 	    : branch->last_write_ms;
 	char time[TIME_TEXT_BYTES];
 	char id[BRANCH_ID_BYTES];

@@ -135,8 +135,7 @@ attach_backups(struct survey *survey, struct place *place, struct error *err)
 	for (size_t i = 0; i < place->backup_count; i++)
 		if (attach_backup(survey, &place->backups[i], err) != STATUS_OK)
 			return err->code;
-	survey_attach_unreadable(survey, place);
-	return STATUS_OK;
+	return survey_finish_place(survey, place, err);
 }
 
 enum status
@@ -214,6 +213,23 @@ place_bucket_continues(const struct branch *branch,
 		return status;
 	*out = true;
 	return STATUS_OK;
+}
+
+enum status
+place_bucket_last_record(
+    const struct branch *branch, struct record_summary *out, struct error *err)
+{
+	const struct archive_piece *head = &branch->remote->head;
+	struct piece_content content = {0};
+	enum status status = STATUS_OK;
+
+	if (branch->head.is_recorded)
+		status =
+		    bucket_timeline_get(branch->remote, head, &content, err);
+	*out = (struct record_summary){.last_position = head->last_position,
+	    .stamp_ms = content.last_stamp_ms};
+	buffer_deinit(&content.bytes);
+	return status;
 }
 
 enum status

@@ -6,6 +6,7 @@
 #define KVCTL_BACKUP_RESTORE_PLACE_BUCKET_H
 
 #include "kvctl/backup/bucket/bucket_catalog.h"
+#include "kvctl/backup/bucket/record_summary.h"
 #include "kvctl/backup/restore/survey.h"
 
 struct bucket_store;
@@ -40,6 +41,10 @@ place_bucket_refresh(struct branch *branch, struct error *err) MUST_CHECK;
 enum status place_bucket_continues(const struct branch *branch,
     const struct archive_backup *backup, bool *out,
     struct error *err) MUST_CHECK;
+/* Reads the position and the stamp of the archive's end; 0: unknown. */
+enum status place_bucket_last_record(const struct branch *branch,
+    struct record_summary *out, struct error *err) MUST_CHECK;
+
 enum status place_bucket_reach(const struct branch *branch,
     const struct survey_backup *backup, struct bucket_reach *out,
     struct error *err) MUST_CHECK;

@@ -7,7 +7,6 @@
 #include "common/os/file.h"
 #include "common/store/store_files.h"
 #include "kvctl/backup/backup_archive.h"
-#include "kvctl/backup/bucket/record_summary.h"
 #include "kvctl/backup/bucket/segment_cursor.h"
 #include "storaged/archive/archive_folder.h"
 #include "storaged/archive/archive_restore.h"
@@ -128,8 +127,7 @@ place_local_attach(struct survey *survey, struct place *place,
 			err) != STATUS_OK)
 			return err->code;
 	}
-	survey_attach_unreadable(survey, place);
-	return STATUS_OK;
+	return survey_finish_place(survey, place, err);
 }
 
 enum status
@@ -185,7 +183,7 @@ place_local_add_store(
 	return survey_attach(survey, backup, NULL, err);
 }
 
-uint64_t
+struct record_summary
 place_local_last_write(const struct branch *branch)
 {
 	const struct archive_timeline *timeline = branch->local;
@@ -193,12 +191,12 @@ place_local_last_write(const struct branch *branch)
 			  STORE_ID_BYTES) != 0;
 	struct number_list numbers;
 	struct error ignored;
-	uint64_t write_ms = 0;
+	struct record_summary last = {0};
 
 	if (store_files_read(
 		timeline->path, STORE_SEGMENT, &numbers, &ignored) != STATUS_OK)
-		return 0;
-	for (size_t i = numbers.count; write_ms == 0 &&
+		return last;
+	for (size_t i = numbers.count; !last.is_write &&
 	     i-- > u64_excess(numbers.count, LAST_WRITE_SEGMENTS);) {
 		char path[PATH_BYTES_MAX];
 		struct buffer segment = {0};
@@ -207,12 +205,12 @@ place_local_last_write(const struct branch *branch)
 		    path, timeline->path, STORE_SEGMENT, numbers.numbers[i]);
 		if (file_read_whole(file_system_real(), path, SIZE_MAX,
 			&segment, &ignored) == STATUS_OK)
-			write_ms = record_find_last_write(
+			last = record_find_last_write(
 			    buffer_slice(&segment), is_log);
 		buffer_deinit(&segment);
 	}
 	number_list_deinit(&numbers);
-	return write_ms;
+	return last;
 }
 
 /* Returns the index of the first entry in a member's timeline; 0: unknown. */

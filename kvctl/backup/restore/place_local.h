@@ -4,6 +4,7 @@
 #ifndef KVCTL_BACKUP_RESTORE_PLACE_LOCAL_H
 #define KVCTL_BACKUP_RESTORE_PLACE_LOCAL_H
 
+#include "kvctl/backup/bucket/record_summary.h"
 #include "kvctl/backup/restore/survey.h"
 
 /*
@@ -27,8 +28,8 @@ place_local_path(const struct survey_backup *backup, char out[PATH_BYTES_MAX]);
 /* Reads the end of a branch's local timeline again. */
 void place_local_refresh(struct branch *branch);
 
-/* Returns the time of the last write in a local timeline; 0: unknown. */
-uint64_t place_local_last_write(const struct branch *branch);
+/* Returns the last write in a local timeline; zeroed if it is unknown. */
+struct record_summary place_local_last_write(const struct branch *branch);
 
 void place_local_reach(const struct branch *branch,
     const struct survey_backup *backup, struct bucket_reach *out);

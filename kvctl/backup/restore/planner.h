@@ -1,9 +1,9 @@
 /*
  * planner - the steps of restore_plan_make(), for its files only.
  * planner_candidates.c finds the branches, planner_rivals.c chooses among
- * histories, planner_sources.c chooses a member and a backup, and
- * planner_shards.c plans for all shards. Together they exceed the limit of a
- * file.
+ * histories, planner_sources.c chooses a member and a backup, planner_shards.c
+ * plans for the archives of all shards, and planner_sets.c for their sets.
+ * Together they exceed the limit of a file.
  */
 #ifndef KVCTL_BACKUP_RESTORE_PLANNER_H
 #define KVCTL_BACKUP_RESTORE_PLANNER_H
@@ -15,7 +15,8 @@ struct planner {
 	struct survey *survey;
 	const struct restore_request *request;
 	struct restore_plan *plan;
-	uint64_t until_ms; /* UINT64_MAX without a moment */
+	uint64_t
+	    until_ms; /* UINT64_MAX without a moment, and at first for "now" */
 	struct branch_list all; /* the candidates at that moment */
 	struct branch_list tips; /* of `all` */
 	struct branch_list chosen; /* by the request */
@@ -43,9 +44,6 @@ planner_find_firsts(const struct planner *planner, struct branch_list *out);
 enum status planner_resolve(struct planner *planner, struct branch_list *tips,
     struct error *err) MUST_CHECK;
 
-/* Adds a note if the branch may have displaced a history that is wanted. */
-void planner_note_source(struct planner *planner, const struct branch *copy);
-
 /* planner_sources.c */
 
 /* Sets *out to the newest backup before a moment that the branch continues. */
@@ -69,6 +67,9 @@ enum status planner_inspect(struct planner *planner, struct branch *branch,
     uint64_t until_ms, const struct provenance **out,
     struct error *err) MUST_CHECK;
 
+/* Returns true if the node has taken no write since its archive's end. */
+bool planner_has_stopped(const struct branch *branch);
+
 /* Returns the time after which the archive's next upload is overdue. */
 uint64_t planner_due_ms(const struct branch *branch);
 
@@ -77,6 +78,14 @@ uint64_t planner_due_ms(const struct branch *branch);
 /* Plans all shards of the deployment whose first has these tips. */
 enum status planner_plan_shards(struct planner *planner,
     const struct branch_list *members, struct error *err) MUST_CHECK;
+
+/* planner_sets.c */
+
+/* Returns the set that the request means, or NULL. */
+const struct survey_set *planner_find_set(const struct planner *planner);
+
+enum status planner_plan_set(struct planner *planner,
+    const struct survey_set *set, struct error *err) MUST_CHECK;
 
 /* restore_plan.c */
 

@@ -169,7 +169,6 @@ is_ignored(struct planner *planner, const struct branch_list *all,
 	return true;
 }
 
-/* Backups that name no instance share an id. Their newest stands for all. */
 static struct branch *
 find_named(const struct branch_list *covered, struct slice name, bool is_id)
 {

@@ -14,6 +14,7 @@
 struct shard {
 	struct restore_source source; /* without a backup: it has none */
 	struct error lack; /* why a shard that has uploaded has no source */
+	uint64_t last_write_ms; /* of any member; read only by default */
 	bool knows_table;
 	struct slot_table *table; /* at the moment, or its end; NULL: none */
 };
@@ -99,6 +100,9 @@ plan_shard(struct planner *planner, struct branch_list *tips,
 
 	if (status != STATUS_OK)
 		return status;
+	for (size_t i = 0; planner->request->is_default && i < tips->count; i++)
+		shard->last_write_ms = u64_max(shard->last_write_ms,
+		    planner->survey->probes->last_write_ms(tips->branches[i]));
 	status =
 	    planner_choose_source(planner, tips, true, &shard->source, err);
 	if (status == STATUS_NOT_FOUND) {
@@ -161,8 +165,8 @@ refuse_missing(const struct planner *planner, const struct shard *shard,
 	}
 	if (number == 1)
 		return error_set(err, STATUS_NOT_FOUND,
-		    "--until needs the backups and the archive of shard 1, as "
-		    "in %.150s/shard-1, and so on",
+		    "a restore needs the backups and the archive of shard 1, "
+		    "as in %.150s/shard-1, and so on",
 		    planner->request->url);
 	return error_set(err, STATUS_NOT_FOUND,
 	    "shard %u has no archive that continues a backup from before that "
@@ -334,21 +338,48 @@ check_slots(
 	return status;
 }
 
-/* Returns the shard whose archive ends first, and sets *newest_ms. */
-static const struct restore_source *
-find_first_end(const struct deployment *deployment, uint64_t *newest_ms)
+static uint64_t
+find_last_end(const struct deployment *deployment)
 {
-	const struct restore_source *first = &deployment->shards[1].source;
+	uint64_t end_ms = 0;
 
-	*newest_ms = 0;
+	for (unsigned n = 1; n <= deployment->last; n++)
+		if (has_source(&deployment->shards[n]))
+			end_ms = u64_max(
+			    end_ms, deployment->shards[n].source.end_ms);
+	return end_ms;
+}
+
+/*
+ * Shards are stopped one after the other, and the first must not cut off the
+ * last writes of the rest. Those may be in the second after an archive's end.
+ */
+static void
+extend_stopped(struct deployment *deployment, uint64_t last_ms)
+{
 	for (unsigned n = 1; n <= deployment->last; n++) {
+		struct shard *shard = &deployment->shards[n];
+		struct restore_source *source = &shard->source;
+
+		if (has_source(shard) && shard->lack.code == STATUS_OK &&
+		    source->gap.code == STATUS_OK &&
+		    planner_has_stopped(source->branch) &&
+		    source->end_ms + ARCHIVE_SPREAD_MS_MAX >= last_ms)
+			source->end_ms = last_ms + 1000;
+	}
+}
+
+static const struct shard *
+find_first_end(const struct deployment *deployment)
+{
+	const struct shard *first = &deployment->shards[1];
+
+	for (unsigned n = 2; n <= deployment->last; n++) {
 		const struct shard *shard = &deployment->shards[n];
 
-		if (!has_source(shard))
-			continue;
-		*newest_ms = u64_max(*newest_ms, shard->source.end_ms);
-		if (shard->source.end_ms < first->end_ms)
-			first = &shard->source;
+		if (has_source(shard) &&
+		    shard->source.end_ms < first->source.end_ms)
+			first = shard;
 	}
 	return first;
 }
@@ -357,7 +388,7 @@ static enum status
 refuse_unreached(struct planner *planner, const struct restore_source *first,
     bool may_wait, struct error *err)
 {
-	char moment[TIME_TEXT_BYTES];
+	char moment[TIME_TEXT_BYTES] = "the others";
 	char end[TIME_TEXT_BYTES];
 
 	if (first->gap.code != STATUS_OK)
@@ -370,7 +401,8 @@ refuse_unreached(struct planner *planner, const struct restore_source *first,
 		    "the archive of shard %u does not continue its backup %s",
 		    first->shard, first->backup->entry.name);
 	planner->plan->last_ms = first->end_ms;
-	time_text_format(planner->until_ms, moment);
+	if (planner->until_ms != UINT64_MAX)
+		time_text_format(planner->until_ms, moment);
 	time_text_format(first->end_ms, end);
 	return error_set(err, STATUS_NOT_FOUND,
 	    "the archive of shard %u ends before %s; the last moment of all "
@@ -386,20 +418,47 @@ refuse_unreached(struct planner *planner, const struct restore_source *first,
  * end earlier still.
  */
 static enum status
-check_reach(struct planner *planner, const struct deployment *deployment,
+check_reach(struct planner *planner, struct deployment *deployment,
     bool *is_reached, struct error *err)
 {
 	bool is_now = planner->request->is_now;
-	uint64_t newest_ms;
-	const struct restore_source *first =
-	    find_first_end(deployment, &newest_ms);
+	uint64_t last_ms = find_last_end(deployment);
+	const struct shard *shard;
+	const struct restore_source *first;
 
+	extend_stopped(deployment, last_ms);
+	shard = find_first_end(deployment);
+	first = &shard->source;
 	*is_reached = first->end_ms >= planner->until_ms;
 	if (*is_reached)
 		return STATUS_OK;
-	if (!is_now || first->end_ms + ARCHIVE_SPREAD_MS_MAX < newest_ms)
+	if (!is_now || first->end_ms + ARCHIVE_SPREAD_MS_MAX < last_ms ||
+	    first->gap.code != STATUS_OK || shard->lack.code != STATUS_OK)
 		return refuse_unreached(planner, first, !is_now, err);
 	planner->plan->until_ms = first->end_ms;
+	return STATUS_OK;
+}
+
+/* Only an explicit --until gives up the writes after the common moment. */
+static enum status
+check_nothing_omitted(struct planner *planner,
+    const struct deployment *deployment, struct error *err)
+{
+	char moment[TIME_TEXT_BYTES];
+
+	for (unsigned n = 1; n <= deployment->last; n++) {
+		const struct shard *shard = &deployment->shards[n];
+
+		if (!has_source(shard) ||
+		    shard->last_write_ms < planner->until_ms)
+			continue;
+		time_text_format(planner->until_ms, moment);
+		return error_set(err, STATUS_CONFLICT,
+		    "shard %u has writes after %s, the last moment that all "
+		    "shards have. To give them up, add --until now; to keep "
+		    "them, restore each shard from its own folder",
+		    n, moment);
+	}
 	return STATUS_OK;
 }
 
@@ -421,6 +480,8 @@ planner_plan_shards(struct planner *planner, const struct branch_list *members,
 	}
 	if (status == STATUS_OK && is_reached)
 		status = check_slots(planner, deployment, err);
+	if (status == STATUS_OK && is_reached && planner->request->is_default)
+		status = check_nothing_omitted(planner, deployment, err);
 	for (unsigned n = 1; n <= deployment->last; n++) {
 		struct shard *shard = &deployment->shards[n];
 

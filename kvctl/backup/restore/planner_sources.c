@@ -10,6 +10,14 @@
 /* For the rounding of times to seconds, and for the upload itself. */
 #define UPLOAD_SLACK_MS 5000
 
+bool
+planner_has_stopped(const struct branch *branch)
+{
+	/* A later backup shows that the node has restarted unarchived. */
+	return branch->is_stopped &&
+	    branch->end_ms <= branch->archived_ms + 1000;
+}
+
 uint64_t
 planner_due_ms(const struct branch *branch)
 {
@@ -130,6 +138,7 @@ pass_incomplete(const struct planner *planner, struct restore_source *source,
 	buffer_printf(&planner->plan->notes,
 	    "starting from backup %s, because %s cannot be restored: %s\n",
 	    earlier->entry.name, source->backup->entry.name, loss->text);
+	source->skipped = source->backup;
 	source->backup = earlier;
 	loss->code = STATUS_OK;
 	return STATUS_OK;
@@ -168,7 +177,7 @@ refuse_unarchived(const struct branch *branch, struct error *err)
 		return error_copy(err, &branch->place->archive_problem);
 	return error_set(err, STATUS_NOT_FOUND,
 	    "backup %s is older than the start of the archive, or is from "
-	    "another node; omit --until to restore it alone",
+	    "another node",
 	    branch->newest->entry.name);
 }
 
@@ -207,6 +216,19 @@ refuse_baseless(const struct planner *planner, const struct branch *branch,
 	    branch->place->url, oldest->entry.name);
 }
 
+/* The ends are whole seconds. */
+static bool
+reaches_further(const struct planner *planner, const struct restore_source *a,
+    const struct restore_source *b)
+{
+	const struct survey_probes *probes = planner->survey->probes;
+
+	if (a->end_ms != b->end_ms)
+		return a->end_ms > b->end_ms;
+	return probes->last_write_ms(a->branch) >
+	    probes->last_write_ms(b->branch);
+}
+
 enum status
 planner_choose_source(struct planner *planner,
     const struct branch_list *members, bool needs_reach,
@@ -232,7 +254,8 @@ planner_choose_source(struct planner *planner,
 		if (next.backup == NULL ||
 		    (is_complete && loss.code != STATUS_OK))
 			continue;
-		if (out->backup == NULL || next.end_ms > out->end_ms ||
+		if (out->backup == NULL ||
+		    reaches_further(planner, &next, out) ||
 		    (!is_complete && loss.code == STATUS_OK)) {
 			*out = next;
 			is_complete = loss.code == STATUS_OK;

@@ -5,37 +5,56 @@
 #include "common/base/mem.h"
 #include "kvctl/backup/restore/planner.h"
 
-static void
-apply_retention(const struct survey *survey, const struct place *place,
-    const struct backup_retention *retention, bool *is_kept)
-{
-	struct backup_list list = {
-	    mem_new_array(place->backup_count, sizeof(struct backup)),
-	    place->backup_count};
+/* The part of one history that is in the place, and of one store. */
+struct lineage {
+	struct survey *survey;
+	const struct place *place;
+	const struct branch *tip;
+	struct branch_list branches;
+	const struct survey_backup *horizon; /* the oldest retained; or NULL */
+};
 
-	for (size_t i = 0; i < list.count; i++)
-		list.backups[i] = place->backups[i].entry;
-	for (size_t i = 0; i < list.count; i++)
-		is_kept[i] = backup_retention_keeps(
-		    retention, &list, &list.backups[i], survey->now_ms / 1000);
-	backup_list_deinit(&list);
+static bool
+has_branch(const struct lineage *lineage, const struct branch *branch)
+{
+	return branch->place == lineage->place &&
+	    history_is_same_store(branch, lineage->tip) &&
+	    branch_list_has(&lineage->branches, branch);
 }
 
-/* Returns the backup from which the retention keeps the store's moments. */
-static const struct survey_backup *
-find_horizon(const struct branch *branch, const bool *is_retained)
+static void
+apply_retention(struct lineage *lineage,
+    const struct backup_retention *retention, struct prune_verdict *verdicts)
 {
-	const struct place *place = branch->place;
+	const struct place *place = lineage->place;
+	struct backup_list list = {.backups = mem_new_array(place->backup_count,
+				       sizeof(struct backup))};
+	struct prune_verdict *current = NULL;
+	bool loses_some = false;
+	size_t next = 0;
 
+	for (size_t i = 0; i < place->backup_count; i++)
+		if (has_branch(lineage, place->backups[i].branch))
+			list.backups[list.count++] = place->backups[i].entry;
 	for (size_t i = 0; i < place->backup_count; i++) {
-		const struct backup *entry = &place->backups[i].entry;
+		const struct survey_backup *backup = &place->backups[i];
+		bool is_retained;
 
-		if (is_retained[i] && !entry->is_stale &&
-		    memcmp(entry->store_id, branch->store_id, STORE_ID_BYTES) ==
-			0)
-			return &place->backups[i];
+		if (!has_branch(lineage, backup->branch))
+			continue;
+		is_retained = backup_retention_keeps(retention, &list,
+		    &list.backups[next++], lineage->survey->now_ms / 1000);
+		verdicts[i].is_kept |= is_retained;
+		loses_some |= !is_retained;
+		if (is_retained && !backup->entry.is_stale &&
+		    lineage->horizon == NULL)
+			lineage->horizon = backup;
+		if (!backup->entry.is_stale || lineage->horizon == NULL)
+			current = &verdicts[i];
 	}
-	return NULL;
+	if (loses_some)
+		current->is_replacement = true;
+	backup_list_deinit(&list);
 }
 
 /*
@@ -86,13 +105,13 @@ find_needed(struct survey *survey, const struct branch *branch,
 
 static void
 spare(const struct survey_backup *backup, const struct branch *branch,
-    bool *is_kept, struct buffer *notes)
+    struct prune_verdict *verdicts, struct buffer *notes)
 {
 	char id[BRANCH_ID_BYTES];
 
-	if (backup == NULL || is_kept[backup - backup->place->backups])
+	if (backup == NULL || verdicts[backup - backup->place->backups].is_kept)
 		return;
-	is_kept[backup - backup->place->backups] = true;
+	verdicts[backup - backup->place->backups].is_kept = true;
 	branch_id(branch, id);
 	buffer_printf(notes,
 	    "keeping %s for history %s, because the newer backups are "
@@ -100,91 +119,168 @@ spare(const struct survey_backup *backup, const struct branch *branch,
 	    backup->entry.name, id);
 }
 
-/*
- * Returns true if `silent` may be production, and `other` a drill that has
- * outlived it. Without an archive, an earlier prune hides which began first.
- */
+/* Returns true if the tip's store has another history in its place. */
 static bool
-may_be_original(const struct branch *silent, const struct branch *other)
+has_rival(const struct branch_list *tips, const struct branch *tip)
 {
-	return silent->place == other->place &&
-	    history_is_same_store(silent, other) &&
-	    !history_is_shared(silent, other) &&
-	    silent->end_ms <= other->end_ms &&
-	    silent->end_ms + HISTORY_GRACE_MS > other->end_ms &&
-	    (silent->begin_ms <= other->begin_ms ||
-		(!branch_has_archive(silent) && !branch_has_archive(other)));
+	for (size_t i = 0; i < tips->count; i++)
+		if (tips->branches[i]->place == tip->place &&
+		    history_is_same_store(tips->branches[i], tip) &&
+		    !history_is_shared(tips->branches[i], tip))
+			return true;
+	return false;
 }
 
-/* Without this backup, `other` would look like the successor of `silent`. */
-static const struct survey_backup *
-find_overlap(const struct branch *silent, const struct branch *other)
-{
-	const struct place *place = other->place;
-
-	for (size_t i = place->backup_count;
-	     !branch_has_archive(other) && i-- > 0;)
-		if (place->backups[i].branch == other &&
-		    place->backups[i].entry.order * 1000 < silent->end_ms)
-			return &place->backups[i];
-	return NULL;
-}
-
-/* A restore asks which rival is meant, so a prune must not decide that. */
 static enum status
-spare_rivals(const struct survey *survey, const struct place *place,
-    bool *is_kept, struct buffer *notes, struct error *err)
+spare_needed(const struct lineage *lineage, const struct branch_list *tips,
+    struct prune_verdict *verdicts, struct buffer *notes, struct error *err)
 {
-	enum status status = STATUS_OK;
-	struct branch_list tips = {0};
+	const struct survey_backup *needed;
+	char id[BRANCH_ID_BYTES];
 
-	history_find_tips(&survey->branches, &tips);
-	for (size_t i = 0; i < tips.count; i++) {
-		const struct branch *silent = tips.branches[i];
+	for (size_t i = 0; i < lineage->branches.count; i++) {
+		const struct branch *branch = lineage->branches.branches[i];
 
-		for (size_t k = 0; status == STATUS_OK &&
-		     silent->place == place && k < tips.count;
-		     k++) {
-			const struct branch *other = tips.branches[k];
-			const struct survey_backup *complete;
-
-			if (!may_be_original(silent, other))
-				continue;
-			status = find_complete(
-			    survey, silent, UINT64_MAX, &complete, err);
-			spare(complete, silent, is_kept, notes);
-			if (!branch_has_archive(silent))
-				spare(silent->newest, silent, is_kept, notes);
-			spare(
-			    find_overlap(silent, other), other, is_kept, notes);
-		}
+		if (!has_branch(lineage, branch))
+			continue;
+		if (find_needed(lineage->survey, branch, lineage->horizon,
+			&needed, err) != STATUS_OK)
+			return err->code;
+		spare(needed, branch, verdicts, notes);
 	}
-	branch_list_deinit(&tips);
-	return status;
+	if (!has_rival(tips, lineage->tip))
+		return STATUS_OK;
+	/* A rival's newest backup must not vouch for this history. */
+	if (find_complete(lineage->survey, lineage->tip, UINT64_MAX, &needed,
+		err) != STATUS_OK)
+		return err->code;
+	spare(needed, lineage->tip, verdicts, notes);
+	branch_id(lineage->tip, id);
+	buffer_printf(notes,
+	    "history %s has a rival, and is pruned by itself; if you no longer "
+	    "need it, run kvctl backup prune %s --drop %s\n",
+	    id, lineage->place->url, id);
+	return STATUS_OK;
+}
+
+/* Retention is for each store, so only a branch of that store continues one. */
+static void
+find_store_tips(const struct branch_list *all, struct branch_list *out)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		bool is_tip = true;
+
+		for (size_t k = all->count; is_tip && k-- > 0;)
+			is_tip = !history_is_same_store(
+				     all->branches[k], all->branches[i]) ||
+			    !history_continues(
+				all, all->branches[k], all->branches[i]);
+		if (is_tip)
+			branch_list_add(out, all->branches[i]);
+	}
 }
 
 enum status
 prune_spare_decide(struct survey *survey, const struct place *place,
-    const struct backup_retention *retention, bool *is_kept,
+    const struct backup_retention *retention, struct prune_verdict *verdicts,
     struct buffer *notes, struct error *err)
 {
-	bool *is_retained = mem_new_array(place->backup_count, sizeof(bool));
 	enum status status = STATUS_OK;
+	struct branch_list own = {0};
+	struct branch_list tips = {0};
+	struct lineage *lineages;
 
-	apply_retention(survey, place, retention, is_retained);
-	memcpy(is_kept, is_retained, place->backup_count * sizeof(bool));
-	for (size_t i = 0; status == STATUS_OK && i < survey->branches.count;
-	     i++) {
-		const struct branch *branch = survey->branches.branches[i];
-		const struct survey_backup *needed = NULL;
-
-		if (branch->place == place)
-			status = find_needed(survey, branch,
-			    find_horizon(branch, is_retained), &needed, err);
-		spare(needed, branch, is_kept, notes);
+	for (size_t i = 0; i < survey->branches.count; i++)
+		if (survey->branches.branches[i]->place == place)
+			branch_list_add(&own, survey->branches.branches[i]);
+	find_store_tips(&own, &tips);
+	lineages = mem_new_array(tips.count, sizeof(*lineages));
+	for (size_t i = 0; i < tips.count; i++) {
+		lineages[i] = (struct lineage){
+		    .survey = survey, .place = place, .tip = tips.branches[i]};
+		history_collect(&own, tips.branches[i], &lineages[i].branches);
+		apply_retention(&lineages[i], retention, verdicts);
 	}
-	if (status == STATUS_OK)
-		status = spare_rivals(survey, place, is_kept, notes, err);
-	mem_free(is_retained);
+	for (size_t i = 0; i < tips.count; i++) {
+		if (status == STATUS_OK)
+			status = spare_needed(
+			    &lineages[i], &tips, verdicts, notes, err);
+		branch_list_deinit(&lineages[i].branches);
+	}
+	mem_free(lineages);
+	branch_list_deinit(&tips);
+	branch_list_deinit(&own);
+	return status;
+}
+
+/* Appends the branches of all histories except that of `dropped`. */
+static void
+collect_others(const struct branch_list *all, const struct branch_list *tips,
+    const struct branch *dropped, struct branch_list *out)
+{
+	for (size_t i = 0; i < tips->count; i++) {
+		struct branch *tip = tips->branches[i];
+		struct branch_list history = {0};
+
+		if (!history_is_shared(tip, dropped))
+			history_collect(all, tip, &history);
+		for (size_t k = 0; k < history.count; k++)
+			branch_list_add(out, history.branches[k]);
+		branch_list_deinit(&history);
+	}
+}
+
+static enum status
+select_dropped(const struct survey *survey, struct branch *dropped,
+    const struct branch_list *others, struct branch_list *out,
+    struct error *err)
+{
+	const struct survey_backup *complete = NULL;
+	struct branch_list history = {0};
+
+	for (size_t i = 0; complete == NULL && i < others->count; i++)
+		if (find_complete(survey, others->branches[i], UINT64_MAX,
+			&complete, err) != STATUS_OK)
+			return err->code;
+	if (complete == NULL)
+		return error_set(err, STATUS_INVALID,
+		    "--drop: no other history has a complete backup in %.150s; "
+		    "make one first",
+		    dropped->place->url);
+	history_collect(&survey->branches, dropped, &history);
+	for (size_t i = 0; i < history.count; i++)
+		if (!branch_list_has(others, history.branches[i]))
+			branch_list_add(out, history.branches[i]);
+	branch_list_deinit(&history);
+	return STATUS_OK;
+}
+
+enum status
+prune_spare_find_dropped(const struct survey *survey, const char *id,
+    struct branch_list *out, struct error *err)
+{
+	struct branch_list others = {0};
+	struct branch_list tips = {0};
+	struct branch *dropped = NULL;
+	enum status status;
+
+	history_find_tips(&survey->branches, &tips);
+	for (size_t i = 0; i < tips.count; i++) {
+		char own[BRANCH_ID_BYTES];
+
+		branch_id(tips.branches[i], own);
+		if (strcmp(own, id) == 0)
+			dropped = tips.branches[i];
+	}
+	if (dropped != NULL) {
+		collect_others(&survey->branches, &tips, dropped, &others);
+		status = select_dropped(survey, dropped, &others, out, err);
+	} else {
+		status = error_set(err, STATUS_NOT_FOUND,
+		    "--drop: there is no history %.40s; see kvctl backup list",
+		    id);
+	}
+	branch_list_deinit(&others);
+	branch_list_deinit(&tips);
 	return status;
 }

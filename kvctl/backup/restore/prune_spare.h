@@ -1,9 +1,8 @@
 /*
- * prune_spare - finds the backups that a prune must keep for another history.
+ * prune_spare - decides which backups of a place a prune keeps.
  *
- * Retention counts a store's backups, whichever copy of it has made them. So a
- * copy's backups could displace those from which its source's moments start,
- * or the last one of a source that has just been lost.
+ * Retention counts the backups of each history apart, so a drill's never
+ * displace production's. Only the user ends a rival history.
  *
  * Threads  Pure, apart from the survey's probes.
  */
@@ -14,12 +13,25 @@
 #include "kvctl/backup/restore/survey.h"
 #include "storaged/backup/backup_retention.h"
 
+struct prune_verdict {
+	bool is_kept;
+	/* The newest of a history that loses older backups. */
+	bool is_replacement;
+};
+
 /*
- * Sets `is_kept` for each backup of the place. Appends a line to `notes` for
- * each that the retention alone would not keep.
+ * Fills in a zeroed verdict for each backup of the place. Appends a line to
+ * `notes` for each that the retention alone would not keep.
  */
 enum status prune_spare_decide(struct survey *survey, const struct place *place,
-    const struct backup_retention *retention, bool *is_kept,
+    const struct backup_retention *retention, struct prune_verdict *verdicts,
     struct buffer *notes, struct error *err) MUST_CHECK;
+
+/*
+ * Appends the branches that only the history `id` needs. Fails unless another
+ * history of the place has a complete backup.
+ */
+enum status prune_spare_find_dropped(const struct survey *survey,
+    const char *id, struct branch_list *out, struct error *err) MUST_CHECK;
 
 #endif

@@ -7,8 +7,8 @@
 #include "storaged/backup/backup_retention.h"
 
 /*
- * Prunes each store of a place in a bucket. Prints all failures but the last,
- * which it returns.
+ * Prunes each store of the survey's only place, in a bucket. Prints all
+ * failures but the last, which it returns.
  */
 enum status prune_verb_bucket(const struct kvctl *kvctl, struct survey *survey,
     const struct place *place, const struct backup_retention *retention,

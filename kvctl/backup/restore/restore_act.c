@@ -10,7 +10,6 @@
 #include "common/os/owner.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
-#include "kvctl/backup/backup_archive.h"
 #include "kvctl/backup/backup_bucket.h"
 #include "kvctl/backup/backup_report.h"
 #include "kvctl/shard/restore_record.h"
@@ -18,7 +17,6 @@
 #include "kvctl/cli/temporary_file.h"
 #include "kvctl/db/db_verbs.h"
 #include "kvctl/db/unfinished_import.h"
-#include "kvctl/backup/restore/history.h"
 #include "kvctl/backup/restore/place_bucket.h"
 #include "kvctl/backup/restore/place_local.h"
 #include "kvctl/backup/restore/restore_store.h"
@@ -35,73 +33,27 @@ restore_act_moment(
 	return memory;
 }
 
-/* Returns the time after which no write is restored. */
-static uint64_t
-note_own_writes(
+void
+restore_act_advise(const struct restore_act *act)
+{
+	if (act->is_default && act->plan->has_moment &&
+	    act->survey->place_count > 0)
+		kvctl_note("to use a backup without the archive, append its "
+			   "name from kvctl backup list");
+}
+
+/* The node may have kept its archive elsewhere. */
+static void
+warn_of_absent_archive(
     const struct restore_act *act, const struct restore_source *source)
 {
-	uint64_t restored_ms = source->backup->position.clock_ms;
-	uint64_t last_ms = source->branch->last_write_ms;
-	char last[TIME_TEXT_BYTES];
-
-	if (act->has_moment)
-		restored_ms = u64_max(
-		    restored_ms, u64_min(last_ms, act->plan->until_ms - 1));
-	time_text_format(last_ms, last);
-	if (last_ms > restored_ms)
-		kvctl_note("the bucket has newer writes, up to %s, which this "
-			   "restore leaves out%s",
-		    last, act->has_moment ? "" : "; --until now includes them");
-	return restored_ms;
-}
-
-static void
-note_other_timeline(const struct restore_act *act, const struct branch *own,
-    const struct branch *other, uint64_t restored_ms)
-{
-	const struct branch_list *all = &act->survey->branches;
-	bool is_fork = !history_is_shared(own, other) &&
-	    !history_continues(all, own, other) &&
-	    !history_continues(all, other, own);
-	char last[TIME_TEXT_BYTES];
-
-	time_text_format(other->last_write_ms, last);
-	if (other->last_write_ms > (is_fork ? 0 : restored_ms))
-		kvctl_note("timeline %s%s has writes up to %s, which this "
-			   "restore leaves out%s",
-		    other->timeline, is_fork ? ", of another node," : "", last,
-		    is_fork || act->has_moment ? ""
-					       : "; --until now includes them");
-}
-
-static void
-note_omitted(const struct restore_act *act, const struct restore_source *source)
-{
-	const struct branch_list *all = &act->survey->branches;
-	const struct place *place = source->backup->place;
-	const struct error *problem = place->archive_problem.code != STATUS_OK
-	    ? &place->archive_problem
-	    : &source->branch->end_problem;
-	uint64_t restored_ms = note_own_writes(act, source);
-	char path[PATH_BYTES_MAX];
-
-	for (size_t i = 0; i < all->count; i++)
-		if (all->branches[i] != source->branch &&
-		    all->branches[i]->place == place &&
-		    history_is_same_store(all->branches[i], source->branch))
-			note_other_timeline(
-			    act, source->branch, all->branches[i], restored_ms);
-	if (act->has_moment)
-		return;
-	if (place->bucket == NULL) {
-		place_local_path(source->backup, path);
-		backup_archive_note_newer(path);
-	} else if (problem->code != STATUS_OK &&
-	    problem->code != STATUS_NOT_FOUND) {
-		kvctl_note("the bucket may have newer writes, which this "
-			   "restore leaves out: %s",
-		    problem->text);
-	}
+	if (act->is_default && !act->plan->has_moment &&
+	    !act->plan->is_deployment && !branch_has_archive(source->branch) &&
+	    source->backup->provenance.interval_ms > 0)
+		kvctl_warn(
+		    "the node had an archive, which is not beside backup %s; "
+		    "to include its later writes, add --archive DIR",
+		    source->backup->entry.name);
 }
 
 /* A later write in the archive proves that it has all before the moment. */
@@ -135,14 +87,14 @@ print_rolled(const struct restore_act *act, const char *backup,
 		printf("last write restored  %s\n", last);
 	if (next[0] != '\0')
 		printf("first write omitted  %s\n", next);
-	else if (!is_unreached(act, rolled))
+	else
 		printf(
 		    "no write was omitted: the archive has no later write\n");
 }
 
 /* A node copies its journal every few seconds, and may be down. */
 static void
-warn_of_end(const struct restore_act *act, const struct restore_source *source,
+note_end(const struct restore_act *act, const struct restore_source *source,
     const struct archive_restore *rolled)
 {
 	char end[TIME_TEXT_BYTES];
@@ -151,45 +103,33 @@ warn_of_end(const struct restore_act *act, const struct restore_source *source,
 	    arguments_has(act->kvctl->arguments, OPTION_DATA_DIR))
 		return;
 	time_text_format(source->end_ms, end);
-	(void)kvctl_say(EXIT_DONE,
-	    "%s: the archive is complete up to %s: later writes may be missing",
-	    is_unreached(act, rolled) ? "warning" : "note", end);
+	kvctl_note(
+	    "the archive is complete up to %s: later writes may be missing",
+	    end);
 }
 
 static enum status
 roll_forward(const struct restore_act *act, const struct restore_source *source,
-    const struct restore_store *store, struct archive_restore *out,
-    struct error *err)
+    const struct restore_store *store, struct error *err)
 {
-	if (restore_store_roll(store, act->plan->until_ms, out, err) !=
-	    STATUS_OK)
-		return err->code;
-	print_rolled(act, source->backup->entry.name, out);
-	warn_of_end(act, source, out);
-	return STATUS_OK;
-}
-
-static enum status
-verify_moment(const struct restore_act *act,
-    const struct restore_source *source, struct error *err)
-{
-	char target[PATH_BYTES_MAX];
-	const struct restore_store store = {.backup = source->backup,
-	    .branch = source->branch,
-	    .target = target};
 	struct archive_restore rolled;
 	char last[TIME_TEXT_BYTES];
-	enum status status;
-	struct error failure;
 
-	if (temporary_directory_create(target, err) != STATUS_OK)
+	if (restore_store_roll(store, act->plan->until_ms, &rolled, err) !=
+	    STATUS_OK) {
+		if (err->code == STATUS_CORRUPT ||
+		    err->code == STATUS_VERSION || err->code == STATUS_INVALID)
+			restore_act_advise(act);
 		return err->code;
-	note_omitted(act, source);
-	status = roll_forward(act, source, &store, &rolled, err);
-	if (file_tree_remove(target, &failure) != STATUS_OK)
-		kvctl_note("%s", failure.text);
-	if (status != STATUS_OK || !is_unreached(act, &rolled))
-		return status;
+	}
+	if (!is_unreached(act, &rolled)) {
+		print_rolled(act, source->backup->entry.name, &rolled);
+		note_end(act, source, &rolled);
+		return STATUS_OK;
+	}
+	/* The same command would fail again, so nothing is kept for it. */
+	if (restore_target_sweep(store->target, NULL, NULL, err) != STATUS_OK)
+		return err->code;
 	time_text_format(act->plan->last_ms, last);
 	return error_set(err, STATUS_NOT_FOUND,
 	    "the archive has not reached the requested time, so the node may "
@@ -197,31 +137,72 @@ verify_moment(const struct restore_act *act,
 	    last);
 }
 
-enum exit_code
-restore_act_verify(
+static enum exit_code
+verify_moment(
     const struct restore_act *act, const struct restore_source *source)
 {
-	const struct survey_backup *backup = source->backup;
+	char target[PATH_BYTES_MAX];
+	const struct restore_store store = {.backup = source->backup,
+	    .branch = source->branch,
+	    .target = target};
+	struct error err, failure;
+	enum status status;
+
+	/* Nothing must stay in the temporary directory. */
+	kvctl_catch_signals();
+	if (temporary_directory_create(target, &err) != STATUS_OK)
+		return kvctl_refuse(&err);
+	status = roll_forward(act, source, &store, &err);
+	if (file_tree_remove(target, &failure) != STATUS_OK)
+		kvctl_note("%s", failure.text);
+	return status == STATUS_OK ? EXIT_DONE : kvctl_refuse(&err);
+}
+
+static enum exit_code
+verify_backup(const struct restore_act *act, const struct survey_backup *backup)
+{
 	char path[PATH_BYTES_MAX];
 	enum exit_code code;
 	struct error err;
 
 	if (backup->entry.is_closed)
 		return kvctl_refuse(&backup->problem);
-	if (act->has_moment && verify_moment(act, source, &err) != STATUS_OK)
-		return kvctl_refuse(&err);
 	if (backup->place->bucket != NULL)
 		return backup_bucket_verify(act->kvctl,
 		    backup->place->bucket->client, place_bucket_index(backup),
-		    &backup->problem, !act->has_moment);
+		    &backup->problem,
+		    act->is_default || !act->plan->has_moment);
 	place_local_path(backup, path);
 	if (store_has(path, BACKUP_STALE_NAME))
 		backup_report_stale();
 	code = db_verbs_check(act->kvctl, path, DB_CHECK_WHOLE);
 	if ((code == EXIT_DONE || code == EXIT_DAMAGED) && !act->is_unpacked &&
 	    backup_damage_record(path, code == EXIT_DAMAGED, &err) != STATUS_OK)
-		kvctl_note("cannot record the finding: %s", err.text);
+		kvctl_warn("cannot record the finding: %s", err.text);
 	return code;
+}
+
+/*
+ * By default the newest backup is verified first, even if a restore would skip
+ * it, so that damage has its own exit code and is recorded.
+ */
+enum exit_code
+restore_act_verify(
+    const struct restore_act *act, const struct restore_source *source)
+{
+	enum exit_code code;
+
+	warn_of_absent_archive(act, source);
+	if (!act->plan->has_moment || source->backup->entry.is_closed)
+		return verify_backup(act, source->backup);
+	if (!act->is_default) {
+		code = verify_moment(act, source);
+		return code == EXIT_DONE ? verify_backup(act, source->backup)
+					 : code;
+	}
+	code = verify_backup(
+	    act, source->skipped != NULL ? source->skipped : source->backup);
+	return code == EXIT_DONE ? verify_moment(act, source) : code;
 }
 
 /* With a moment, the archive decides which writes are restored. */
@@ -231,7 +212,7 @@ remove_marks(
 {
 	struct file_system *fs = file_system_real();
 
-	if (store_has(target, BACKUP_STALE_NAME) && !act->has_moment)
+	if (store_has(target, BACKUP_STALE_NAME) && !act->plan->has_moment)
 		backup_report_stale();
 	if (backup_order_forget(target, err) != STATUS_OK ||
 	    provenance_forget(target, err) != STATUS_OK ||
@@ -251,18 +232,17 @@ restore_act_fill(const struct restore_act *act,
 	    .pace.bytes_per_s = act->bytes_per_s,
 	    .links_tables = act->is_unpacked};
 	bool has_owner = !act->is_unpacked && !s3_is_url(place->url);
-	struct archive_restore rolled;
 	char moment[TIME_TEXT_BYTES];
 
 	if (source->backup->entry.is_closed)
 		return error_copy(err, &source->backup->problem);
-	note_omitted(act, source);
+	warn_of_absent_archive(act, source);
 	if (owner_give(target, has_owner ? place->url : NULL, err) !=
 		STATUS_OK ||
 	    (!survey_url_is_in(place->url, target) &&
 		restore_store_sweep(&store, err) != STATUS_OK) ||
-	    (act->has_moment &&
-		roll_forward(act, source, &store, &rolled, err) != STATUS_OK) ||
+	    (act->plan->has_moment &&
+		roll_forward(act, source, &store, err) != STATUS_OK) ||
 	    restore_store_copy(&store, err) != STATUS_OK ||
 	    remove_marks(act, target, err) != STATUS_OK)
 		return err->code;

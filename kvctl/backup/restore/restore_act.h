@@ -13,10 +13,13 @@ struct restore_act {
 	const struct kvctl *kvctl;
 	const struct survey *survey;
 	const struct restore_plan *plan;
-	bool has_moment;
+	bool is_default; /* neither a moment nor a backup was named */
 	bool is_unpacked; /* the survey is of a tar file's temporary copy */
 	uint64_t bytes_per_s;
 };
+
+/* After a failure of the archive, says how to restore a backup alone. */
+void restore_act_advise(const struct restore_act *act);
 
 /* Takes the restore's own steps, so that both refuse the same moments. */
 enum exit_code restore_act_verify(

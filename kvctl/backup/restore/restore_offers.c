@@ -123,8 +123,9 @@ find_earlier(const struct survey *survey, const struct restore_source *source)
  */
 static bool
 avoid_damaged_store(const struct restore_offers *offers, struct draft *draft,
-    const struct restore_source *source)
+    const struct restore_plan *plan)
 {
+	const struct restore_source *source = plan->sources;
 	const struct survey *survey = offers->survey;
 	const struct survey_backup *backup = source->backup;
 	struct restore_request *request = &draft->request;
@@ -139,11 +140,14 @@ avoid_damaged_store(const struct restore_offers *offers, struct draft *draft,
 			draft->loss = lack;
 		return backup != NULL;
 	}
-	if (!request->has_moment ||
+	if (!plan->has_moment && backup->entry.is_stale) {
+		name_backup(offers, draft, backup);
+		return true;
+	}
+	if (!plan->has_moment ||
 	    survey->probes->reach(source->branch, backup, &reach, &lack) !=
 		STATUS_OK ||
-	    reach.problem.code == STATUS_OK ||
-	    reach.end_ms >= request->until_ms)
+	    reach.problem.code == STATUS_OK || reach.end_ms >= plan->until_ms)
 		return false;
 	request->is_now = false;
 	request->until_ms = reach.end_ms;
@@ -181,22 +185,17 @@ avoid_damage(const struct restore_offers *offers, struct draft *draft,
 {
 	return plan->is_deployment
 	    ? avoid_damaged_shard(offers->survey, draft, plan)
-	    : avoid_damaged_store(offers, draft, plan->sources);
+	    : avoid_damaged_store(offers, draft, plan);
 }
 
 /* Returns true if it has changed the draft, which deserves another attempt. */
 static bool
-amend(struct draft *draft, const struct restore_plan *plan, enum status status,
-    uint64_t now_ms)
+amend(struct draft *draft, const struct restore_plan *plan, enum status status)
 {
 	struct restore_request *request = &draft->request;
 
-	if (plan->lacks_moment && branch_has_archive(draft->branch)) {
-		request->has_moment = request->is_now = true;
-		request->until_ms = now_ms;
-		return true;
-	}
-	if (plan->last_ms > 0 && plan->last_ms < request->until_ms &&
+	if (plan->last_ms > 0 &&
+	    (request->is_now || plan->last_ms < request->until_ms) &&
 	    (status != STATUS_OK || !misses_branch(draft, plan))) {
 		request->until_ms = plan->last_ms;
 		request->is_now = false;
@@ -228,11 +227,10 @@ complete(const struct restore_offers *offers, struct draft *draft)
 	enum status status = try_draft(offers, draft, &plan, &err);
 
 	while (draft->request.name == NULL &&
-	    (amend(draft, &plan, status, offers->survey->now_ms) ||
+	    (amend(draft, &plan, status) ||
 		(status == STATUS_OK && avoid_damage(offers, draft, &plan)))) {
 		struct error before = err;
-		bool lacked_base =
-		    status == STATUS_NOT_FOUND && !plan.lacks_moment;
+		bool lacked_base = status == STATUS_NOT_FOUND;
 
 		restore_plan_deinit(&plan);
 		status = try_draft(offers, draft, &plan, &err);
@@ -350,6 +348,7 @@ offer_rivals(
 		if (offers->request.histories != NULL)
 			snprintf(draft.histories, sizeof(draft.histories), "%s",
 			    offers->request.histories);
+		draft.request.is_default = false;
 		/* Its newest backup is as far as such a history goes. */
 		if (draft.request.is_now && !branch_has_archive(draft.branch))
 			draft.request.has_moment = draft.request.is_now = false;
@@ -379,6 +378,8 @@ restore_offers_make(
 		if (survey_is_last_set(survey, &survey->sets[i]))
 			offer_set(
 			    offers, find_complete(survey, &survey->sets[i]));
+		else if (restore_plan_is_rival_set(survey, &survey->sets[i]))
+			offer_set(offers, &survey->sets[i]);
 	restore_plan_find_all(survey, &all);
 	for (size_t i = 0; i < all.count; i++)
 		if (!is_in_set(survey, all.branches[i]))

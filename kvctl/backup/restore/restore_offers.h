@@ -25,7 +25,7 @@ struct restore_offers {
 
 /*
  * Offers each of the rivals. If that is NULL, offers the newest complete set of
- * each folder, and each history of the survey.
+ * each folder, its rivals, and each history of the survey.
  */
 void restore_offers_make(
     const struct restore_offers *offers, const struct branch_list *rivals);

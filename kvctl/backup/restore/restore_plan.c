@@ -16,92 +16,15 @@ planner_add_source(struct planner *planner, const struct restore_source *source)
 	plan->sources[plan->count++] = *source;
 }
 
-static enum status
-plan_set(
-    struct planner *planner, const struct survey_set *set, struct error *err)
-{
-	unsigned only = planner->request->shard;
-
-	planner->plan->is_deployment = true;
-	planner->plan->set = set;
-	if (planner->request->has_moment)
-		return error_set(err, STATUS_INVALID,
-		    "%s is a backup of kvctl shard backup, which has no "
-		    "archive; omit --until",
-		    set->name);
-	for (size_t i = 0; i < set->shard_count; i++) {
-		const struct set_shard *shard = &set->shards[i];
-
-		if (shard->backup != NULL)
-			planner_add_source(planner,
-			    &(struct restore_source){.shard = shard->number,
-				.branch = shard->backup->branch,
-				.backup = shard->backup});
-		else if (only == 0 || only == shard->number)
-			return error_set(err, STATUS_NOT_FOUND,
-			    "%.100s/%s is incomplete: the backup of shard %u "
-			    "is missing; see kvctl shard backups for an "
-			    "earlier one",
-			    set->url, set->name, shard->number);
-	}
-	return error_copy(err, &set->problem);
-}
-
-static bool
-covers_set(const struct planner *planner, const struct survey_set *set)
-{
-	char shard[PATH_BYTES_MAX];
-
-	path_join(shard, set->url, SHARD_DIRECTORY_PREFIX "1");
-	return planner_covers(planner, shard);
-}
-
-/* Returns the named set, or else the newest of the last folder; or NULL. */
-static const struct survey_set *
-find_set(const struct planner *planner)
-{
-	const char *name = planner->request->name;
-
-	for (size_t i = planner->survey->set_count; i-- > 0;) {
-		const struct survey_set *set = &planner->survey->sets[i];
-
-		if (covers_set(planner, set) &&
-		    (name == NULL || strcmp(name, set->name) == 0))
-			return set;
-	}
-	return NULL;
-}
-
-/* A set must not hide the other backups beneath the URL. */
-static enum status
-plan_sole_set(
-    struct planner *planner, const struct survey_set *set, struct error *err)
-{
-	const struct survey *survey = planner->survey;
-	bool is_sole = true;
-
-	for (size_t i = 0; i < survey->place_count; i++)
-		is_sole &= survey_url_is_in(survey->places[i]->url, set->url) ||
-		    !planner_covers(planner, survey->places[i]->url);
-	planner->plan->needs_choice = !is_sole;
-	return is_sole ? plan_set(planner, set, err)
-		       : error_set(err, STATUS_CONFLICT,
-			     "%.120s has backups in several folders; choose "
-			     "with one of these commands",
-			     planner->request->url);
-}
-
 /* Rule 5 for one store. Its node has taken no write after a clean stop. */
 static void
 check_reached(struct planner *planner, const struct restore_source *source)
 {
 	const struct backup *base = &source->backup->entry;
-	/* A later backup shows that the node has restarted unarchived. */
-	bool has_stopped = source->branch->is_stopped &&
-	    source->branch->end_ms <= source->branch->archived_ms + 1000;
 
 	if (planner->request->is_now || source->end_ms >= planner->until_ms ||
-	    source->gap.code != STATUS_OK || has_stopped ||
+	    source->gap.code != STATUS_OK ||
+	    planner_has_stopped(source->branch) ||
 	    (!base->is_stale && base->made_s * 1000 >= planner->until_ms))
 		return;
 	planner->plan->last_ms =
@@ -246,14 +169,17 @@ is_in_history(const struct planner *planner, const struct branch_list *members,
 	return false;
 }
 
-/* Takes a stale backup only if all are stale. */
-static enum status
-plan_newest(struct planner *planner, const struct branch_list *members,
-    struct error *err)
+/*
+ * Returns the backup with the most writes, or NULL. A stale one may be behind
+ * an older backup of another member. Sets *has_current unless all are stale.
+ */
+static const struct survey_backup *
+find_newest(const struct planner *planner, const struct branch_list *members,
+    bool *has_current)
 {
 	const struct survey *survey = planner->survey;
 	const struct survey_backup *current = NULL;
-	const struct survey_backup *newest = NULL;
+	const struct survey_backup *stale = NULL;
 
 	for (size_t i = 0; i < survey->place_count; i++) {
 		for (size_t k = 0; k < survey->places[i]->backup_count; k++) {
@@ -262,30 +188,108 @@ plan_newest(struct planner *planner, const struct branch_list *members,
 
 			if (!is_in_history(planner, members, next))
 				continue;
-			if (newest == NULL ||
-			    next->entry.order >= newest->entry.order)
-				newest = next;
 			if (!next->entry.is_stale &&
 			    (current == NULL ||
 				next->entry.order >= current->entry.order))
 				current = next;
+			if (next->entry.is_stale &&
+			    (stale == NULL ||
+				next->position.clock_ms >=
+				    stale->position.clock_ms))
+				stale = next;
 		}
 	}
+	*has_current = current != NULL;
+	if (current == NULL || stale == NULL)
+		return current != NULL ? current : stale;
+	return stale->entry.order >= current->entry.order &&
+		stale->position.clock_ms > current->position.clock_ms
+	    ? stale
+	    : current;
+}
+
+static enum status
+plan_newest(struct planner *planner, const struct branch_list *members,
+    struct error *err)
+{
+	bool has_current;
+	const struct survey_backup *newest =
+	    find_newest(planner, members, &has_current);
+
+	planner->plan->has_moment = false;
 	if (newest == NULL)
 		return error_set(err, STATUS_NOT_FOUND,
-		    "that history has no backup of its own; add --until now");
-	if (current != NULL && current != newest)
-		buffer_printf(&planner->plan->notes,
-		    "using %s, because the newer backup %s was made without a "
-		    "leader; name that one to use it\n",
-		    current->entry.name, newest->entry.name);
-	if (current == NULL)
-		current = newest;
-	planner_note_source(planner, current->branch);
+		    "that history has no backup of its own");
+	if (!has_current && planner->request->is_default)
+		return error_set(err, STATUS_NOT_FOUND,
+		    "all backups were made without a leader, and may lack "
+		    "acknowledged writes; to accept that, use %.120s/%s",
+		    newest->place->url, newest->entry.name);
 	planner_add_source(planner,
 	    &(struct restore_source){
-		.branch = current->branch, .backup = current});
+		.branch = newest->branch, .backup = newest});
 	return STATUS_OK;
+}
+
+/* An archive that cannot be read may have newer writes too. */
+static bool
+may_have_archive(const struct branch_list *branches)
+{
+	for (size_t i = 0; i < branches->count; i++) {
+		const struct branch *branch = branches->branches[i];
+		enum status problem = branch->place->archive_problem.code;
+
+		if (branch_has_archive(branch) ||
+		    (problem != STATUS_OK && problem != STATUS_NOT_FOUND))
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if a backup that `source` cannot use follows all archives. */
+static bool
+has_later_backup(const struct planner *planner,
+    const struct branch_list *members, const struct restore_source *source)
+{
+	bool has_current;
+	const struct survey_backup *newest =
+	    find_newest(planner, members, &has_current);
+	uint64_t archived_ms = 0;
+
+	for (size_t i = 0; i < members->count; i++)
+		archived_ms =
+		    u64_max(archived_ms, members->branches[i]->archived_ms);
+	return newest != NULL && newest->branch != source->branch &&
+	    archived_ms > 0 && newest->entry.made_s * 1000 > archived_ms &&
+	    newest->position.clock_ms >= archived_ms;
+}
+
+/*
+ * For "now", refuses a source if a member that cannot be rolled forward holds
+ * later writes. The restore itself refuses a gap of the source.
+ */
+static enum status
+check_furthest(struct planner *planner, const struct branch_list *members,
+    const struct restore_source *source, struct error *err)
+{
+	const struct survey_probes *probes = planner->survey->probes;
+	bool lacks_writes = false;
+	char end[TIME_TEXT_BYTES];
+
+	for (size_t i = 0; i < members->count; i++)
+		lacks_writes |=
+		    members->branches[i]->archived_ms > source->end_ms &&
+		    probes->last_write_ms(members->branches[i]) >
+			probes->last_write_ms(source->branch);
+	if (!lacks_writes || source->gap.code != STATUS_OK)
+		return STATUS_OK;
+	planner->plan->last_ms =
+	    u64_max(source->end_ms, source->backup->position.clock_ms + 1);
+	time_text_format(planner->plan->last_ms, end);
+	return error_set(err, STATUS_NOT_FOUND,
+	    "the archive with the newest writes has a gap, or no complete "
+	    "backup; the last possible moment is --until %s",
+	    end);
 }
 
 /* One shard's own URL needs only that shard. */
@@ -311,26 +315,34 @@ static enum status
 plan_history(struct planner *planner, const struct branch_list *members,
     struct error *err)
 {
+	const struct restore_request *request = planner->request;
+	bool is_deployment = needs_all_shards(planner, members->branches[0]);
 	struct restore_source source;
+	enum status status;
 
-	if (needs_all_shards(planner, members->branches[0])) {
-		if (planner->request->has_moment)
-			return planner_plan_shards(planner, members, err);
-		planner->plan->is_deployment = true;
-		planner->plan->lacks_moment = planner->plan->needs_choice =
+	if (!request->has_moment ||
+	    (request->is_default &&
+		!may_have_archive(is_deployment ? &planner->tips : members))) {
+		if (!is_deployment)
+			return plan_newest(planner, members, err);
+		planner->plan->is_deployment = planner->plan->needs_choice =
 		    true;
 		return error_set(err, STATUS_NOT_FOUND,
-		    "%.100s has no backup of kvctl shard backup; see kvctl "
-		    "shard backups, or use --until for the shards' archives",
-		    planner->request->url);
+		    "%.100s has neither a backup of kvctl shard backup, nor "
+		    "archives; restore each shard from its own folder",
+		    request->url);
 	}
-	if (!planner->request->has_moment)
+	if (is_deployment)
+		return planner_plan_shards(planner, members, err);
+	status = planner_choose_source(planner, members, false, &source, err);
+	if ((status == STATUS_OK || status == STATUS_NOT_FOUND) &&
+	    request->is_now && has_later_backup(planner, members, &source))
 		return plan_newest(planner, members, err);
-	if (planner_choose_source(planner, members, false, &source, err) !=
-	    STATUS_OK)
+	if (status != STATUS_OK ||
+	    (request->is_now &&
+		check_furthest(planner, members, &source, err) != STATUS_OK))
 		return err->code;
 	check_reached(planner, &source);
-	planner_note_source(planner, source.branch);
 	planner_add_source(planner, &source);
 	return STATUS_OK;
 }
@@ -410,18 +422,18 @@ make_once(struct survey *survey, const struct restore_request *request,
 	struct planner planner = {.survey = survey,
 	    .request = request,
 	    .plan = out,
-	    .until_ms = request->has_moment ? request->until_ms : UINT64_MAX};
-	const struct survey_set *set = find_set(&planner);
+	    .until_ms = request->has_moment && !request->is_now
+		? request->until_ms
+		: UINT64_MAX};
+	const struct survey_set *set = planner_find_set(&planner);
 	enum status status;
 
-	*out = (struct restore_plan){.until_ms = planner.until_ms};
-	if (set != NULL && request->name != NULL)
-		status = plan_set(&planner, set, err);
+	*out = (struct restore_plan){
+	    .has_moment = request->has_moment, .until_ms = planner.until_ms};
+	if (set != NULL)
+		status = planner_plan_set(&planner, set, err);
 	else if (request->name != NULL)
 		status = plan_named(&planner, err);
-	else if (set != NULL && !request->has_moment &&
-	    request->histories == NULL)
-		status = plan_sole_set(&planner, set, err);
 	else
 		status = plan_latest(&planner, err);
 	deinit_planner(&planner);
@@ -436,7 +448,9 @@ static enum status
 confirm_last_moment(struct survey *survey, struct restore_request request,
     struct restore_plan *plan, struct error *err)
 {
-	request.is_now = false;
+	if (request.is_now)
+		request.until_ms = UINT64_MAX;
+	request.is_now = request.is_default = false;
 	while (plan->last_ms > 0 && plan->last_ms < request.until_ms) {
 		struct restore_plan trial;
 		char end[TIME_TEXT_BYTES];

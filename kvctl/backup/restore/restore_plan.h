@@ -21,9 +21,14 @@ struct restore_request {
 	unsigned shard; /* the only one that is restored; or 0 */
 	bool has_moment;
 	uint64_t until_ms;
-	bool is_now; /* or later: as far as the archives go */
+	bool is_now; /* as far as the archives go; `until_ms` is ignored */
+	/*
+	 * With `is_now`: the user has given no moment. The plan then needs no
+	 * archive, but must have every write that the target holds.
+	 */
+	bool is_default;
 	bool prefers_shards; /* over the stores directly at `url` */
-	bool accepts_fork; /* takes the newest backup of a store, with a note */
+	bool accepts_fork; /* takes the newest backup of a store */
 	bool avoids_downloads; /* does not use the probe `inspect` */
 };
 
@@ -31,6 +36,8 @@ struct restore_source {
 	unsigned shard; /* 0 unless the plan is of a deployment */
 	struct branch *branch;
 	const struct survey_backup *backup;
+	const struct survey_backup
+	    *skipped; /* newer, but incomplete; or NULL */
 	uint64_t end_ms; /* how far the backup can be rolled forward */
 	struct error gap; /* OK, or what ends it before the archive's end */
 };
@@ -40,7 +47,9 @@ struct restore_plan {
 	size_t count;
 	bool is_deployment;
 	const struct survey_set *set; /* or NULL */
-	uint64_t until_ms; /* with a moment: that of all sources */
+	bool has_moment; /* it rolls the backups forward, or has tried to */
+	uint64_t
+	    until_ms; /* that of all sources; UINT64_MAX: the archive's end */
 	/*
 	 * If an archive has not reached the moment: the last moment that works.
 	 * A plan of a deployment then fails.
@@ -49,7 +58,6 @@ struct restore_plan {
 	uint64_t due_ms; /* when that archive's next upload is overdue */
 	bool knows_slots; /* of a deployment: each has been checked */
 	bool needs_choice; /* it has failed, and restore_offers.h can help */
-	bool lacks_moment; /* it has failed for want of --until */
 	struct branch_list rivals; /* one tip of each */
 	struct buffer notes; /* lines for the user */
 };
@@ -63,6 +71,13 @@ restore_plan_make(struct survey *survey, const struct restore_request *request,
  * download. A plan would choose among these.
  */
 void restore_plan_find_all(struct survey *survey, struct branch_list *out);
+
+/*
+ * Returns true if the set is the newest of a history, and the folder's last set
+ * is of another one, as after a drill.
+ */
+bool restore_plan_is_rival_set(
+    const struct survey *survey, const struct survey_set *set);
 
 void restore_plan_deinit(struct restore_plan *plan);
 

@@ -39,9 +39,7 @@ parse_choices(struct run *run)
 	const char *const *options = kvctl->arguments->options;
 	struct restore_request *request = &run->request;
 
-	request->has_moment = options[OPTION_UNTIL] != NULL;
 	request->histories = options[OPTION_HISTORY];
-	request->accepts_fork = run->target == NULL && !request->has_moment;
 	if (options[OPTION_SHARD] != NULL &&
 	    !slot_text_parse_shard(
 		slice_of_string(options[OPTION_SHARD]), &request->shard))
@@ -50,10 +48,6 @@ parse_choices(struct run *run)
 	if (request->histories != NULL && request->histories[0] == '\0')
 		return kvctl_misuse(
 		    kvctl, "--history takes an id from kvctl backup list");
-	if (!request->has_moment && options[OPTION_WITHOUT] != NULL)
-		return kvctl_misuse(kvctl, "--without requires --until");
-	if (!request->has_moment && options[OPTION_ARCHIVE] != NULL)
-		return kvctl_say(EXIT_MISUSED, "--archive requires --until");
 	if (!slot_text_parse_shards(options[OPTION_WITHOUT], &request->without))
 		return kvctl_say(EXIT_REFUSED,
 		    "--without takes numbers of shards, such as 3 or 3,4");
@@ -77,7 +71,7 @@ parse_archive(struct run *run, struct error *err)
 	if (archive != NULL &&
 	    (path_exists(archive) || run->request.timeline == NULL))
 		run->options.archive = archive;
-	if (kvctl->data_dir == NULL || !run->request.has_moment)
+	if (!arguments_has(kvctl->arguments, OPTION_DATA_DIR))
 		return STATUS_OK;
 	if (s3_is_url(kvctl->words[0]) && run->options.archive == NULL)
 		return error_set(err, STATUS_INVALID,
@@ -91,6 +85,9 @@ static enum status
 parse_values(struct run *run, struct error *err)
 {
 	const struct arguments *arguments = run->kvctl->arguments;
+	const char *until = arguments->options[OPTION_UNTIL];
+	struct restore_request *request = &run->request;
+	uint64_t now_ms = clock_wall_ms(&clock_system);
 
 	if (arguments_number(arguments, OPTION_RATE, &run->act.bytes_per_s,
 		err) != STATUS_OK ||
@@ -98,13 +95,14 @@ parse_values(struct run *run, struct error *err)
 	    (run->target != NULL &&
 		backup_folder_check_path(run->target, err) != STATUS_OK))
 		return err->code;
-	run->survey.now_ms = clock_wall_ms(&clock_system);
-	if (run->request.has_moment &&
-	    time_text_parse(arguments->options[OPTION_UNTIL],
-		run->survey.now_ms, &run->request.until_ms, err) != STATUS_OK)
+	request->has_moment = true;
+	request->until_ms = now_ms;
+	if (until != NULL &&
+	    time_text_parse(until, now_ms, &request->until_ms, err) !=
+		STATUS_OK)
 		return err->code;
-	run->request.is_now = run->request.has_moment &&
-	    run->request.until_ms >= run->survey.now_ms;
+	request->is_now = request->until_ms == now_ms;
+	request->is_default = until == NULL;
 	return parse_archive(run, err);
 }
 
@@ -130,7 +128,8 @@ unpack_tar(struct run *run, struct error *err)
 static bool
 is_worth_waiting(const struct run *run)
 {
-	return run->plan.due_ms > run->survey.now_ms &&
+	return run->request.until_ms <= run->survey.now_ms &&
+	    run->plan.due_ms > run->survey.now_ms &&
 	    run->plan.due_ms < run->survey.now_ms + WAIT_MS_MAX &&
 	    !run->act.is_unpacked;
 }
@@ -143,7 +142,8 @@ make_plan(struct run *run, struct error *err)
 	enum status status =
 	    restore_plan_make(&run->survey, &run->request, &run->plan, err);
 
-	if (status == STATUS_OK && run->kvctl->data_dir != NULL)
+	if (status == STATUS_OK &&
+	    arguments_has(run->kvctl->arguments, OPTION_DATA_DIR))
 		run->plan.last_ms = run->plan.due_ms = 0;
 	if (is_worth_waiting(run))
 		kvctl_note("waiting up to %u s for the archive to reach that "
@@ -170,9 +170,11 @@ print_notes(const struct run *run)
 	char moment[TIME_TEXT_BYTES];
 
 	/* A time without a zone is easily meant otherwise. */
-	time_text_format(run->plan.until_ms, moment);
-	if (run->request.has_moment)
+	if (run->plan.has_moment && run->plan.until_ms != UINT64_MAX &&
+	    !run->request.is_default) {
+		time_text_format(run->plan.until_ms, moment);
 		kvctl_note("--until means %s", moment);
+	}
 	kvctl_say_notes(buffer_slice(&run->plan.notes));
 	if (run->survey.has_unread_shards)
 		kvctl_note(
@@ -209,7 +211,9 @@ has_moving_time(const struct run *run)
 	struct error ignored;
 	uint64_t later_ms;
 
-	return run->request.has_moment &&
+	if (run->request.is_now)
+		return run->plan.has_moment;
+	return run->plan.has_moment &&
 	    time_text_parse(run->kvctl->arguments->options[OPTION_UNTIL],
 		run->survey.now_ms + 1000, &later_ms, &ignored) == STATUS_OK &&
 	    later_ms != run->plan.until_ms;
@@ -299,13 +303,51 @@ carry_out(struct run *run)
 	return code;
 }
 
-/* For verify, a tar file or a set's record that is damaged is a finding. */
+/* For verify, a damaged tar file, index or record of a set is a finding. */
 static enum exit_code
 refuse(const struct run *run, const struct error *err)
 {
 	return run->target == NULL && err->code == STATUS_CORRUPT
 	    ? kvctl_say(EXIT_DAMAGED, "%s", err->text)
 	    : kvctl_refuse(err);
+}
+
+/* The tar file of kvctl backup create is one backup. */
+static bool
+names_backup(const struct run *run)
+{
+	const struct survey *survey = &run->survey;
+
+	return survey->name[0] != '\0' ||
+	    (survey->place_count == 1 && survey->places[0]->is_store) ||
+	    (run->act.is_unpacked && survey->set_count == 0 &&
+		survey->place_count == 1 &&
+		survey->places[0]->backup_count == 1 &&
+		survey->places[0]->archive_problem.code == STATUS_NOT_FOUND);
+}
+
+/* Without --until, a named backup is used alone. */
+static enum exit_code
+settle_default(struct run *run)
+{
+	static const enum option of_archives[] = {
+	    OPTION_ARCHIVE, OPTION_DATA_DIR, OPTION_WITHOUT, OPTION_COUNT};
+	struct restore_request *request = &run->request;
+
+	if (!request->is_default)
+		return EXIT_DONE;
+	if (names_backup(run)) {
+		request->has_moment = request->is_now = request->is_default =
+		    false;
+		return kvctl_exclude(run->kvctl, of_archives,
+		    "requires --until if a backup is named");
+	}
+	/* Each of these asks for an archive, so a backup alone will not do. */
+	for (size_t i = 0; of_archives[i] != OPTION_COUNT; i++)
+		request->is_default &=
+		    !arguments_has(run->kvctl->arguments, of_archives[i]);
+	run->act.is_default = request->is_default;
+	return EXIT_DONE;
 }
 
 static enum exit_code
@@ -324,13 +366,20 @@ plan_and_act(struct run *run)
 	run->request.url = run->survey.url;
 	run->request.name =
 	    run->survey.name[0] != '\0' ? run->survey.name : NULL;
+	code = settle_default(run);
+	if (code != EXIT_DONE)
+		return code;
 	status = make_plan(run, &err);
 	print_notes(run);
 	if (status == STATUS_OK)
 		return carry_out(run);
-	code = run->plan.set != NULL ? refuse(run, &err) : kvctl_refuse(&err);
+	code = run->plan.set != NULL || run->request.is_default
+	    ? refuse(run, &err)
+	    : kvctl_refuse(&err);
 	if (run->plan.needs_choice)
 		print_offers(run);
+	else
+		restore_act_advise(&run->act);
 	return code;
 }
 
@@ -352,9 +401,9 @@ run_verb(const struct kvctl *kvctl, const char *target, bool prefers_shards)
 		return code;
 	if (parse_values(&run, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
-	run.options.needs_archive = run.act.has_moment = run.request.has_moment;
+	run.options.needs_archive = !run.request.is_default;
 	/* Nothing must stay in the temporary directory. */
-	if (target == NULL && run.request.has_moment)
+	if (target == NULL && !run.request.is_default)
 		kvctl_catch_signals();
 	code = plan_and_act(&run);
 	remove_tar(&run);

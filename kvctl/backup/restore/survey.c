@@ -62,6 +62,8 @@ branch_adopt(struct branch *branch, const struct provenance *provenance)
 		memcpy(branch->node, provenance->node, sizeof(branch->node));
 	if (branch->instance_id == 0)
 		branch->instance_id = provenance->instance_id;
+	if (branch->directory_id == 0)
+		branch->directory_id = provenance->directory_id;
 	if (!branch->head.is_recorded || branch->interval_ms == 0)
 		branch->interval_ms = provenance->interval_ms;
 	if (table == NULL || table->shard == 0)
@@ -78,6 +80,7 @@ branch_adopt(struct branch *branch, const struct provenance *provenance)
 	branch->has_joined |= table->is_whole ||
 	    table->instance_id == branch->instance_id ||
 	    shard_fence_of(table) != FENCE_NONE;
+	branch->is_assigned |= table->instance_id == branch->instance_id;
 }
 
 static bool
@@ -136,22 +139,29 @@ find_nearest(const struct survey *survey, const struct survey_backup *backup)
 	return nearest;
 }
 
-/* A backup that names no instance is a branch of its own. */
+/*
+ * A backup that names no instance is a branch of its own. So is one that is
+ * behind its instance's previous backup: it is from a snapshot of the volume.
+ */
 static struct branch *
-find_unarchived(struct survey *survey, const struct survey_backup *backup)
+find_unarchived(struct survey *survey, struct survey_backup *backup)
 {
-	uint64_t instance_id = backup->provenance.instance_id;
+	uint64_t *instance_id = &backup->provenance.instance_id;
 
-	for (size_t i = 0; instance_id != 0 && i < survey->branches.count;
+	for (size_t i = 0; *instance_id != 0 && i < survey->branches.count;
 	     i++) {
 		struct branch *branch = survey->branches.branches[i];
 
-		if (branch->place == backup->place &&
-		    !branch_has_archive(branch) &&
-		    branch->instance_id == instance_id &&
+		if (branch->place != backup->place ||
+		    branch_has_archive(branch) ||
+		    branch->instance_id != *instance_id ||
 		    memcmp(branch->store_id, backup->entry.store_id,
-			STORE_ID_BYTES) == 0)
+			STORE_ID_BYTES) != 0)
+			continue;
+		if (backup->position.sequence >=
+		    branch->newest->position.sequence)
 			return branch;
+		*instance_id = 0;
 	}
 	return add_branch(survey, backup->place, backup->entry.store_id,
 	    backup->entry.order * 1000);
@@ -193,8 +203,8 @@ survey_attach(struct survey *survey, struct survey_backup *backup,
 	return STATUS_OK;
 }
 
-void
-survey_attach_unreadable(struct survey *survey, struct place *place)
+static void
+attach_unreadable(struct survey *survey, struct place *place)
 {
 	for (size_t i = 0; i < place->backup_count; i++) {
 		struct survey_backup *backup = &place->backups[i];
@@ -207,6 +217,51 @@ survey_attach_unreadable(struct survey *survey, struct place *place)
 		    nearest != NULL ? nearest : find_unarchived(survey, backup),
 		    backup);
 	}
+}
+
+/* Returns the timeline that the same node began next, or NULL. */
+static const struct branch *
+find_next_timeline(const struct survey *survey, const struct branch *earlier)
+{
+	const struct branch *next = NULL;
+
+	for (size_t i = 0; i < survey->branches.count; i++) {
+		const struct branch *later = survey->branches.branches[i];
+
+		if (later->place == earlier->place &&
+		    branch_has_archive(later) &&
+		    later->instance_id == earlier->instance_id &&
+		    memcmp(later->store_id, earlier->store_id,
+			STORE_ID_BYTES) == 0 &&
+		    later->begin_ms > earlier->begin_ms &&
+		    later->begin_ms >= earlier->end_ms &&
+		    (next == NULL || later->begin_ms < next->begin_ms))
+			next = later;
+	}
+	return next;
+}
+
+enum status
+survey_finish_place(
+    struct survey *survey, struct place *place, struct error *err)
+{
+	attach_unreadable(survey, place);
+	for (size_t i = 0; i < survey->branches.count; i++) {
+		struct branch *branch = survey->branches.branches[i];
+		const struct branch *next;
+		bool is_taken_over = true;
+
+		if (branch->place != place || !branch_has_archive(branch) ||
+		    branch->instance_id == 0)
+			continue;
+		next = find_next_timeline(survey, branch);
+		if (next != NULL &&
+		    survey->probes->takes_over(
+			next, branch, &is_taken_over, err) != STATUS_OK)
+			return err->code;
+		branch->is_rolled_back = !is_taken_over;
+	}
+	return STATUS_OK;
 }
 
 void
@@ -242,9 +297,12 @@ branch_id(const struct branch *branch, char out[BRANCH_ID_BYTES])
 	/* A prune removes the first backups, so their time cannot serve. */
 	uint64_t seed =
 	    branch_has_archive(branch) ? store : store ^ branch->instance_id;
+	const char *name = branch_is_anonymous(branch)
+	    ? branch->newest->entry.name
+	    : branch->timeline;
 
 	snprintf(out, BRANCH_ID_BYTES, "%08x",
-	    (unsigned)checksum32(slice_of_string(branch->timeline), seed));
+	    (unsigned)checksum32(slice_of_string(name), seed));
 }
 
 void

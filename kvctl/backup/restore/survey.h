@@ -58,15 +58,18 @@ struct branch {
 	uint64_t last_write_ms; /* 0: unknown */
 	struct error end_problem; /* OK, or why a bucket's end is unreadable */
 	bool is_stopped; /* the archive ends with a clean stop */
+	bool is_rolled_back; /* its node continued without its last writes */
 	struct provenance head; /* of the archive's end */
 	const struct survey_backup *newest; /* NULL: it has made no backup */
 	/* From `head`, or else from its backups; 0 or "" if unknown: */
 	char node[TIMELINE_NODE_BYTES_MAX + 1];
 	uint64_t instance_id;
+	uint64_t directory_id;
 	uint64_t interval_ms;
 	uint8_t deployment_id[DEPLOYMENT_ID_BYTES];
 	unsigned shard; /* 0: it is not known to be one */
 	bool has_joined; /* it has served as that shard */
+	bool is_assigned; /* its table names it, as after a rejoin */
 	/* The last result of branch_inspect(): */
 	struct provenance inspected;
 	uint64_t inspected_ms;
@@ -102,6 +105,11 @@ struct survey_probes {
 	enum status (*reach)(const struct branch *branch,
 	    const struct survey_backup *backup, struct bucket_reach *out,
 	    struct error *err);
+	/* Both have archives. True if the later has the earlier one's end. */
+	enum status (*takes_over)(const struct branch *later,
+	    const struct branch *earlier, bool *out, struct error *err);
+	/* Returns the time of the archive's last write; 0: unknown. */
+	uint64_t (*last_write_ms)(const struct branch *branch);
 	/* Sets loss->code to OK if the backup has all of its files. */
 	enum status (*check)(const struct survey_backup *backup,
 	    struct error *loss, struct error *err);
@@ -140,8 +148,9 @@ struct branch *survey_add_timeline(struct survey *survey, struct place *place,
 enum status survey_attach(struct survey *survey, struct survey_backup *backup,
     struct branch *likely, struct error *err) MUST_CHECK;
 
-/* Call after that, to give the other backups a branch too. */
-void survey_attach_unreadable(struct survey *survey, struct place *place);
+/* Call after that. Gives the other backups a branch, and finds rollbacks. */
+enum status survey_finish_place(
+    struct survey *survey, struct place *place, struct error *err) MUST_CHECK;
 
 /* Releases all but the adapters' members. */
 void survey_deinit(struct survey *survey);
@@ -153,6 +162,13 @@ static inline bool
 branch_has_archive(const struct branch *branch)
 {
 	return branch->timeline[0] != '\0';
+}
+
+/* One backup that says nothing about its node, such as one of 0.6.0. */
+static inline bool
+branch_is_anonymous(const struct branch *branch)
+{
+	return !branch_has_archive(branch) && branch->instance_id == 0;
 }
 
 /* Writes the value for --history, which does not depend on the URL. */

@@ -45,6 +45,35 @@ probe_continues(const struct branch *branch, const struct survey_backup *backup,
 	return STATUS_OK;
 }
 
+/* Treats the end of the earlier archive as a backup, and compares that. */
+static enum status
+probe_takes_over(const struct branch *later, const struct branch *earlier,
+    bool *out, struct error *err)
+{
+	struct survey_backup end = {0};
+	struct record_summary last;
+
+	if (earlier->local != NULL)
+		last = place_local_last_write(earlier);
+	else if (place_bucket_last_record(earlier, &last, err) != STATUS_OK)
+		return err->code;
+	*out = last.stamp_ms == 0;
+	if (*out)
+		return STATUS_OK;
+	memcpy(end.position.name, later->timeline, BACKUP_NAME_BYTES);
+	memcpy(end.position.store_id, earlier->store_id, STORE_ID_BYTES);
+	end.position.sequence = end.position.applied_index = last.last_position;
+	end.position.clock_ms = last.stamp_ms;
+	return probe_continues(later, &end, out, err);
+}
+
+static uint64_t
+probe_last_write_ms(const struct branch *branch)
+{
+	return branch->local != NULL ? place_local_last_write(branch).stamp_ms
+				     : branch->last_write_ms;
+}
+
 static enum status
 probe_reach(const struct branch *branch, const struct survey_backup *backup,
     struct bucket_reach *out, struct error *err)
@@ -71,6 +100,8 @@ probe_check(
 static const struct survey_probes probes = {
     .continues = probe_continues,
     .reach = probe_reach,
+    .takes_over = probe_takes_over,
+    .last_write_ms = probe_last_write_ms,
     .check = probe_check,
     .inspect = restore_store_inspect,
 };
@@ -233,20 +264,43 @@ has_own_content(const struct walk *walk, const struct folder *folder,
 static enum status walk_folder(
     struct walk *walk, const char *url, size_t level, struct error *err);
 
-/* One prefix that denies access must not hide the others from a listing. */
+/*
+ * A folder that denies access may have a rival or newer writes, so only a
+ * listing continues. Backups at the URL itself do not depend on such folders.
+ */
+static enum status
+skip_folder(const struct walk *walk, const char *url, struct error *err)
+{
+	(void)error_wrap(err, "cannot look into %.150s", url);
+	if (walk->options->depth != SURVEY_ALL)
+		return err->code;
+	if (survey_has_own_place(walk->survey))
+		kvctl_note("%s", err->text);
+	else
+		kvctl_shortfall("%s", err->text);
+	return STATUS_OK;
+}
+
 static enum status
 walk_subfolder(
     struct walk *walk, const char *url, size_t level, struct error *err)
 {
 	size_t count = walk->survey->place_count;
-	enum status status = walk_folder(walk, url, level, err);
+	enum status status;
 
+	if (walk->client == NULL && access(url, R_OK | X_OK) != 0) {
+		error_set(err, STATUS_IO, "%s", strerror(errno));
+		/* A mount has lost+found, which only root may read. */
+		return path_ends_with(url, "/lost+found")
+		    ? STATUS_OK
+		    : skip_folder(walk, url, err);
+	}
+	status = walk_folder(walk, url, level, err);
 	if (status != STATUS_INVALID || walk->options->depth != SURVEY_ALL ||
 	    walk->survey->place_count > count ||
 	    walk->folder_count > FOLDERS_MAX)
 		return status;
-	kvctl_note("cannot look into %s: %s", url, err->text);
-	return STATUS_OK;
+	return skip_folder(walk, url, err);
 }
 
 /* Other data beside the URL's own backups must not fail their listing. */
@@ -278,13 +332,6 @@ walk_below(struct walk *walk, const char *url, const struct folder *folder,
 		    has_own_content(walk, folder, url, name))
 			continue;
 		path_join(below, url, name);
-		/* A mount has lost+found, which only root may read. */
-		if (walk->client == NULL && access(below, R_OK | X_OK) != 0) {
-			if (strcmp(name, "lost+found") != 0)
-				kvctl_note("cannot look into %s: %s", below,
-				    strerror(errno));
-			continue;
-		}
 		if (++walk->folder_count > FOLDERS_MAX)
 			return stop_walk(walk, err);
 		if (walk_subfolder(walk, below, level + 1, err) != STATUS_OK)

@@ -9,6 +9,8 @@
 #include "kvctl/backup/bucket/bucket_catalog.h"
 #include "kvctl/backup/bucket/bucket_layout.h"
 #include "kvctl/backup/bucket/bucket_prune.h"
+#include "kvctl/backup/restore/restore_plan.h"
+#include "kvctl/backup/restore/survey_read.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/shard/slot_text.h"
 #include "storaged/archive/archive_folder.h"
@@ -225,6 +227,28 @@ remove_records(struct set_prune *run, const struct backup_retention *retention,
 	return STATUS_OK;
 }
 
+/* Sets are counted together, so a drill's would displace production's. */
+static enum status
+check_one_history(const struct set_prune *run, struct error *err)
+{
+	const struct survey_options options = {.url = run->sets->root,
+	    .depth = SURVEY_SHARDS,
+	    .timeout_ms = run->kvctl->timeout_ms};
+	struct survey survey;
+	enum status status = survey_read(&options, &survey, err);
+
+	for (size_t i = 0; status == STATUS_OK && i < survey.set_count; i++)
+		if (restore_plan_is_rival_set(&survey, &survey.sets[i]))
+			status = error_set(err, STATUS_CONFLICT,
+			    "backup %s is of another history; see kvctl backup "
+			    "list %.80s/shard-1, "
+			    "and remove one there with kvctl backup prune "
+			    "--drop",
+			    survey.sets[i].name, run->sets->root);
+	survey_close(&survey);
+	return status;
+}
+
 enum exit_code
 set_prune_run(const struct kvctl *kvctl, const struct backup_sets *sets,
     const struct backup_retention *retention)
@@ -238,7 +262,8 @@ set_prune_run(const struct kvctl *kvctl, const struct backup_sets *sets,
 	struct error err;
 
 	/* The records go first, so that no set is left incomplete. */
-	if (remove_records(&run, retention, &err) != STATUS_OK ||
+	if (check_one_history(&run, &err) != STATUS_OK ||
+	    remove_records(&run, retention, &err) != STATUS_OK ||
 	    backup_sets_list(sets, "", &names, &err) != STATUS_OK)
 		code = kvctl_refuse(&err);
 	for (size_t i = 0; i < names.count; i++) {

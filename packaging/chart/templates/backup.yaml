@@ -17,6 +17,14 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 3
+      # A stale backup is kept, so each retry would only add another.
+      podFailurePolicy:
+        rules:
+          - action: FailJob
+            onExitCodes:
+              containerName: create
+              operator: In
+              values: [5]
       template:
         metadata:
           labels:

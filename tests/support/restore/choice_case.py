@@ -15,9 +15,11 @@ from support.nodes.node import PROGRAMS
 from support.restore.site import TICK, Site
 
 REFUSED = 2
+MISUSED = 64
 # By then every upload is overdue, so that kvctl waits for none.
 LATER_S = 200
 COMMAND = re.compile(r"(?m)^ +kvctl (\w+ (?:restore|verify) .*)$")
+HISTORY = re.compile(r"to restore history (\w+)")
 LAST_MOMENT = re.compile(r"the last (?:possible )?moment .*is --until (\S+Z)")
 
 Keys = Collection[str]
@@ -101,9 +103,9 @@ class ChoiceCase(unittest.TestCase):
         return results
 
     def offers(self, place: str, *choices: Keys) -> None:
-        """Both verbs refuse `--until now`, and print a command for each
-        choice, as `backup list` does."""
-        verified, restored = self.refuses(place, "choose", "--until", "now")
+        """Both verbs refuse, and print a command for each choice, as
+        `backup list` does."""
+        verified, restored = self.refuses(place, "choose")
         commands = COMMAND.findall(verified)
         self.assertEqual(len(commands), len(choices), verified)
         for command in commands:
@@ -113,6 +115,13 @@ class ChoiceCase(unittest.TestCase):
         self.assertGreaterEqual(restored.count("last write"),
                                 sum(map(bool, choices)), restored)
         self.lists(place, *choices)
+
+    def drop(self, place: str, keys: Keys) -> None:
+        """Removes the history that has these keys."""
+        listing = self.expect(0, "backup", "list", place)
+        at = self.run_printed(listing).index(sorted(keys))
+        self.expect(0, "backup", "prune", place, "--drop",
+                    HISTORY.findall(listing)[at])
 
     def lists(self, place: str, *choices: Keys) -> None:
         listing = self.expect(0, "backup", "list", place)

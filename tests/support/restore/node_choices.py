@@ -1,11 +1,12 @@
 """What is restored from the backups of single nodes and clusters."""
 
+import json
 import os
 import signal
 
 from support.nodes.cluster_nodes import Cluster
 from support.nodes.node import Node
-from support.restore.choice_case import REFUSED, ChoiceCase
+from support.restore.choice_case import MISUSED, ChoiceCase
 from support.restore.site import BUCKET, MEDIA, TICK, Site, write
 
 NOW = "--until", "now"
@@ -48,7 +49,7 @@ class NodeChoices(ChoiceCase):
         site.catch_up(others, {cluster.wait_for_leader(): TICK})
         site.lose(*others)
 
-        self.on_each_place(self.restores, ["early", "late"], *NOW)
+        self.on_each_place(self.restores, ["early", "late"])
         self.on_each_place(self.restores, ["early", "late"], "--until", moment)
         for place in site.live_places().values():
             self.restores(place + "/node1", ["early"], *NOW)
@@ -60,13 +61,13 @@ class NodeChoices(ChoiceCase):
         after = site.moment()
         site.catch_up([source])
         site.stop(source)
-        self.on_each_place(self.restores, ["kept", "mistake"], *NOW)
+        self.on_each_place(self.restores, ["kept", "mistake"])
         site.pass_second()
         copy = self.start_node("new", node=self.restore_node("--until", before))
         site.catch_up([copy])
 
         self.on_each_place(self.restores, ["kept", "new"], *NOW)
-        self.on_each_place(self.restores, ["kept"])
+        self.on_each_place(self.restores, ["kept", "new"])
         self.on_each_place(self.restores, ["kept", "mistake"], "--until", after)
         self.on_each_place(self.lists, ["kept", "new"])
 
@@ -81,12 +82,51 @@ class NodeChoices(ChoiceCase):
 
         self.on_each_place(self.offers, *choices)
         self.on_each_place(self.restores, ["shared"], "--until", before)
-        self.on_each_place(
-            lambda place: self.expect(0, "backup", "verify", place))
         # The loss of production does not make the copy its successor.
         site.lose(production)
         site.catch_up([copy])
         self.on_each_place(self.offers, *choices)
+        site.lose(copy)
+        for place in site.live_places().values():
+            self.drop(place, choices[1])
+        self.on_each_place(self.restores, choices[0])
+
+    def test_a_copy_on_another_host_needs_a_choice(self) -> None:
+        site, production = self.site, self.start_node("real")
+        site.catch_up([production])
+        site.stop(production)
+        site.pass_second()
+        copy = self.restore_node(*NOW)
+        copy.variables["KVSTORE_NODE_ID"] = "drill"
+        site.catch_up([self.start_node("drill", node=copy)])
+        for place in site.live_places().values():
+            self.expect(0, "backup", "prune", place, "--keep", "1")
+        self.on_each_place(self.offers, ["real"], ["real", "drill"])
+
+    def test_a_named_backup_is_restored_alone(self) -> None:
+        site, node = self.site, self.start_node("archived")
+        site.catch_up([node])
+        site.lose(node)
+        for place in site.live_places().values():
+            row = self.run_kvctl("backup", "list", place, "-o", "json").stdout
+            named = place + "/" + json.loads(row)["name"]
+            self.restores(named, [])
+            self.restores(named, ["archived"], *NOW)
+            self.expect(MISUSED, "backup", "verify", named, "--without", "2")
+            # The clock of the restoring host does not end the archive.
+            self.restores(place, ["archived"], later_s=-300)
+            self.restores(place, ["archived"], *NOW, later_s=-300)
+
+    def test_a_backup_after_the_end_of_the_archive_is_restored(self) -> None:
+        site, node = self.site, self.start_node("archived")
+        site.catch_up([node])
+        site.stop(node)
+        del node.variables["KVSTORE_BACKUP_ARCHIVE"]
+        write(node.start(), ["later"])
+        site.pass_second()
+        for place in site.live_places().values():
+            site.run(node, "backup", "create", place)
+        self.on_each_place(self.restores, ["archived", "later"])
 
     def replace_node(self, *keys: str) -> tuple[Node, str]:
         """Returns a node that has replaced one with MANY keys, and a moment of
@@ -98,7 +138,7 @@ class NodeChoices(ChoiceCase):
         self.site.pass_second()
         return self.start_node(*keys), moment
 
-    def test_an_empty_replacement_needs_a_choice_for_a_week(self) -> None:
+    def test_an_empty_replacement_needs_a_choice_at_any_age(self) -> None:
         site = self.site
         replacement, before = self.replace_node()
         site.wait_for_archives(replacement)
@@ -109,26 +149,24 @@ class NodeChoices(ChoiceCase):
         site.advance(8 * DAY_S)
         self.start_node("new", node=replacement)
         site.catch_up([replacement])
-        self.on_each_place(self.restores, ["new"], *NOW, note="note: .*history")
+        self.on_each_place(self.offers, MANY, ["new"])
         self.on_each_place(self.restores, MANY, "--until", before)
 
-    def test_a_replacement_with_a_tenth_of_the_keys_wins(self) -> None:
-        keys = ["new:%d" % number for number in range(len(MANY) // 4)]
-        self.site.catch_up([self.replace_node(*keys)[0]])
-        self.on_each_place(self.restores, keys, *NOW, note="note: .*history")
+    def test_a_full_replacement_needs_a_choice(self) -> None:
+        site, keys = self.site, ["new:" + key for key in MANY]
+        site.catch_up([self.replace_node(*keys)[0]])
+        self.on_each_place(self.offers, MANY, keys)
+        for place in site.live_places().values():
+            self.drop(place, MANY)
+        self.on_each_place(self.restores, keys)
 
-    def restores_less(self, place: str, keys: list[str], moment: str) -> None:
-        last = self.last_moment(
-            self.expect(REFUSED, "backup", "verify", place, "--until", moment))
+    def refuses_unreached(self, place: str, keys: list[str],
+                          moment: str) -> None:
+        last, = set(map(self.last_moment, self.refuses(
+            place, "has not reached", "--until", moment)))
         self.restores(place, keys, "--until", last)
-        target = self.new_target()
-        output = self.expect(
-            0, "backup", "restore", place, target, "--until", moment)
-        self.assertIn("may be missing", output)
-        self.assertNotIn("no write was omitted", output)
-        self.assertEqual(self.read_keys(target), keys)
 
-    def test_a_time_that_was_not_reached_fails_only_verify(self) -> None:
+    def test_a_time_that_was_not_reached_is_refused(self) -> None:
         site = self.site
         for place in site.live_places().values():
             self.expect(0, "backup", "list", place)
@@ -141,7 +179,8 @@ class NodeChoices(ChoiceCase):
             self.restores(place, ["order"], "--until", "1s ago", later_s=0)
         site.lose(node)
         site.pass_second()
-        self.on_each_place(self.restores_less, ["order"], site.moment())
+        for moment in site.moment(), str(site.now_s() + DAY_S):
+            self.on_each_place(self.refuses_unreached, ["order"], moment)
         self.on_each_place(self.restores, ["order"], *NOW)
 
     def test_a_time_after_a_clean_stop_passes(self) -> None:

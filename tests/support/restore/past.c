@@ -20,10 +20,16 @@ static void
 pass_time(struct past *past, uint64_t seconds)
 {
 	past->now_ms += (seconds + 3) * 1000;
-	for (size_t i = 0; i < past->node_count; i++)
-		if (past->nodes[i].is_running)
-			past->nodes[i].archived_ms =
-			    past->now_ms - rng_below(&past->rng, 3) * 1000;
+	for (size_t i = 0; i < past->node_count; i++) {
+		struct past_node *node = &past->nodes[i];
+
+		if (!node->is_running)
+			continue;
+		node->archived_ms =
+		    past->now_ms - rng_below(&past->rng, 3) * 1000;
+		if (!past->is_idle)
+			node->written_ms = node->archived_ms - 1;
+	}
 }
 
 static void
@@ -45,7 +51,7 @@ start(struct past *past, struct past_node node)
 
 	pass_time(past, 0);
 	node.begin_ms = node.archived_ms = past->now_ms;
-	node.gap_ms = 0;
+	node.gap_ms = node.written_ms = 0;
 	node.is_running = true;
 	*added = node;
 	/* A node may be lost before its first backup. */
@@ -63,6 +69,7 @@ start_shard(struct past *past, unsigned shard, bool uploads)
 		    (struct past_node){.shard = shard,
 			.member = i,
 			.has_joined = shard != 0,
+			.has_archive = past->has_archives,
 			.store = ++past->last_id,
 			.instance = instance,
 			.key_count = KEY_COUNT,
@@ -91,13 +98,22 @@ replace(struct past *past, const struct past_node *lost)
 	start(past, empty);
 }
 
-/* Restores a single store, or clones all shards, into the same places. */
+/*
+ * A drill restores a single store, or clones all shards, into the same places.
+ * On its source's host, with an archive, and after the source's end, it would
+ * be a recovery.
+ */
 static void
 copy(struct past *past, const struct past_node *source)
 {
 	unsigned line = past->line_count++;
 	size_t count = past->node_count;
 	bool has_shard[PAST_SHARDS_MAX + 1] = {0};
+	bool has_archive = past->shard_count > 0 || happens(past, 2);
+	bool shares_host = happens(past, 2) && past->line_count == 2 &&
+	    !past->is_of_old_release &&
+	    (!has_archive || !past->has_archives ||
+		(source->is_running && past->member_count == 1));
 
 	for (size_t i = 0; i < count; i++) {
 		struct past_node node = past->nodes[i];
@@ -106,19 +122,42 @@ copy(struct past *past, const struct past_node *source)
 			continue;
 		has_shard[node.shard] = true;
 		node.line = line;
+		node.has_archive = has_archive;
+		node.host = shares_host ? node.host : line;
 		node.instance = ++past->last_id;
 		start(past, node);
 	}
 }
 
+/* The node begins a timeline. After a rollback, it lacks its last writes. */
 static void
-roll_back(struct past *past, struct past_node *node)
+begin_timeline(struct past *past, struct past_node *node)
 {
-	if (!past->has_archives || past->member_count > 1 ||
+	struct past_node next = *node;
+
+	if (!node->has_archive || past->member_count > 1 ||
 	    past->shard_count > 0)
 		return;
 	node->is_running = false;
-	start(past, *node);
+	if (happens(past, 2))
+		next.line = past->line_count++;
+	start(past, next);
+}
+
+/* Restores a running node's store on its host, after the loss of all nodes. */
+static void
+recover(struct past *past, const struct past_node *lost)
+{
+	struct past_node next = *lost;
+
+	if (past->shard_count > 0)
+		return;
+	lose_instance(past, lost->instance);
+	next.instance = ++past->last_id;
+	/* Without an archive, it looks like a drill. */
+	if (!lost->has_archive)
+		next.line = past->line_count++;
+	start(past, next);
 }
 
 static unsigned
@@ -181,8 +220,10 @@ add_event(struct past *past)
 	else if (roll < 11)
 		node->is_running = false;
 	else if (roll < 13)
-		roll_back(past, node);
-	else if (roll < 19 && node->gap_ms == 0)
+		begin_timeline(past, node);
+	else if (roll < 16)
+		recover(past, node);
+	else if (roll < 21 && node->gap_ms == 0)
 		node->gap_ms = node->archived_ms - 500;
 	else if (roll < 40)
 		move_block(past);
@@ -205,6 +246,7 @@ past_generate(struct past *past, uint64_t seed)
 		start_shard(past, n, true);
 	for (uint64_t n = rng_below(&past->rng, PAST_EVENTS); n > 0; n--)
 		add_event(past);
+	past->is_idle = happens(past, 2);
 	pass_time(past, 0);
 	past->now_ms += OVERDUE_MS;
 }
@@ -218,10 +260,11 @@ past_print(const struct past *past)
 	for (size_t i = 0; i < past->node_count; i++) {
 		const struct past_node *node = &past->nodes[i];
 
-		printf("line %u shard %u member %u store %" PRIu64
+		printf("line %u%s shard %u host %u member %u store %" PRIu64
 		       " instance %" PRIu64 " keys %" PRIu64 ": %" PRIu64
 		       " to %" PRIu64 ", gap %" PRIu64 ", backups",
-		    node->line, node->shard, node->member, node->store,
+		    node->line, node->has_archive ? "" : " unarchived",
+		    node->shard, node->host, node->member, node->store,
 		    node->instance, node->key_count, node->begin_ms - BEGIN_MS,
 		    node->archived_ms - BEGIN_MS,
 		    node->gap_ms > 0 ? node->gap_ms - BEGIN_MS : 0);

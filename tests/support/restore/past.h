@@ -1,6 +1,7 @@
 /*
  * past - a random past of one node, cluster or deployment, and of its copies:
- * backups, losses, replacements, restores, clones, moves and gaps.
+ * backups, losses, replacements, recoveries, drills, clones, rollbacks, moves
+ * and gaps.
  *
  * The past knows what really happened. past_survey.h shows only what its nodes
  * have stored.
@@ -36,9 +37,12 @@ struct past_node {
 	unsigned line; /* of writes; the nodes of one deployment share it */
 	unsigned shard; /* of its folder; 0 without shards */
 	unsigned member;
+	unsigned host; /* with `member`, its name */
 	bool has_joined;
+	bool has_archive;
 	uint64_t store, instance, key_count;
 	uint64_t begin_ms, archived_ms;
+	uint64_t written_ms; /* of the last write that is archived */
 	uint64_t gap_ms; /* the archive lacks the writes of that time; or 0 */
 	bool is_running;
 	bool uploads;
@@ -53,7 +57,8 @@ struct past_backup {
 
 struct past {
 	struct rng rng;
-	bool has_archives;
+	bool has_archives; /* a drill may differ */
+	bool is_idle;
 	bool is_of_old_release; /* which records no provenance */
 	unsigned shard_count; /* at the start; 0: a single store */
 	unsigned member_count;

@@ -36,6 +36,20 @@ probe_continues(const struct branch *branch, const struct survey_backup *backup,
 }
 
 static enum status
+probe_takes_over(const struct branch *later, const struct branch *earlier,
+    bool *out, struct error *err)
+{
+	*out = past_survey_node(later)->line == past_survey_node(earlier)->line;
+	return STATUS_OK;
+}
+
+static uint64_t
+probe_last_write_ms(const struct branch *branch)
+{
+	return branch->last_write_ms;
+}
+
+static enum status
 probe_reach(const struct branch *branch, const struct survey_backup *backup,
     struct bucket_reach *out, struct error *err)
 {
@@ -56,14 +70,24 @@ probe_check(
 	return STATUS_OK;
 }
 
+static void
+name_node(const struct past_node *node, struct provenance *out)
+{
+	snprintf(out->node, sizeof(out->node), "host%u-%u", node->host,
+	    node->member);
+}
+
 static struct provenance
 describe(const struct past_node *node, uint64_t time_ms)
 {
-	return (struct provenance){.is_recorded = true,
+	struct provenance provenance = {.is_recorded = true,
 	    .instance_id = node->instance,
 	    .key_count = node->key_count,
 	    .interval_ms = INTERVAL_MS,
 	    .table = past_table(past, node, time_ms)};
+
+	name_node(node, &provenance);
+	return provenance;
 }
 
 /* A restored store shows its instance only in its table. */
@@ -81,6 +105,8 @@ probe_inspect(const struct branch *branch, const struct survey_backup *backup,
 static const struct survey_probes probes = {
     .continues = probe_continues,
     .reach = probe_reach,
+    .takes_over = probe_takes_over,
+    .last_write_ms = probe_last_write_ms,
     .check = probe_check,
     .inspect = probe_inspect,
 };
@@ -142,8 +168,10 @@ add_timeline(
 	branch = survey_add_timeline(
 	    survey, place, place->backups[i].entry.store_id, name);
 	branch->archived_ms = node->archived_ms;
-	branch->last_write_ms = node->archived_ms - 1;
-	if (!past->is_of_old_release)
+	branch->last_write_ms = node->written_ms;
+	if (past->is_of_old_release)
+		name_node(node, &branch->head);
+	else
 		record_head(branch, node);
 	branch_adopt(branch, &branch->head);
 }
@@ -154,10 +182,10 @@ attach(struct survey *survey, struct survey_backup *backup)
 	struct branch *likely = NULL;
 	struct error err;
 
-	for (size_t i = 0; past->has_archives && i < survey->branches.count;
-	     i++)
-		if (past_survey_node(survey->branches.branches[i]) ==
-		    past_survey_backup(backup)->node)
+	for (size_t i = 0; i < survey->branches.count; i++)
+		if (branch_has_archive(survey->branches.branches[i]) &&
+		    past_survey_node(survey->branches.branches[i]) ==
+			past_survey_backup(backup)->node)
 			likely = survey->branches.branches[i];
 	ASSERT_OK(survey_attach(survey, backup, likely, &err), &err);
 }
@@ -170,6 +198,7 @@ add_place(struct survey *survey, unsigned shard, unsigned member)
 	char folder[32] = "";
 	char node[32] = "";
 	struct place *place;
+	struct error err;
 	size_t count = 0;
 
 	for (size_t i = 0; i < past->backup_count; i++)
@@ -189,11 +218,13 @@ add_place(struct survey *survey, unsigned shard, unsigned member)
 	if (!past->has_archives)
 		error_set(
 		    &place->archive_problem, STATUS_NOT_FOUND, "no archive");
-	for (size_t i = 0; past->has_archives && i < past->node_count; i++)
-		if (is_in_place(&past->nodes[i], shard, member))
+	for (size_t i = 0; i < past->node_count; i++)
+		if (past->nodes[i].has_archive &&
+		    is_in_place(&past->nodes[i], shard, member))
 			add_timeline(survey, place, &past->nodes[i]);
 	for (size_t i = 0; i < count; i++)
 		attach(survey, &place->backups[i]);
+	ASSERT_OK(survey_finish_place(survey, place, &err), &err);
 }
 
 void

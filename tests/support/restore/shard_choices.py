@@ -198,6 +198,31 @@ class ShardChoices(ChoiceCase):
             self.site.wait_for_archives(*self.running(*deployment.shards))
         self.on_each_place(self.restores, keys, *NOW, later_s=0)
 
+    def test_no_write_of_a_shard_is_omitted_by_default(self) -> None:
+        site, deployment = self.site, self.start()
+        first, second = deployment.shards
+        self.back_up(deployment, KEYS)
+        self.catch_up(first, second)
+        site.wait_for_archives(*second.nodes)
+        site.lose(*second.nodes)
+        site.pass_second()
+        write(first.nodes[0], [first.key("late")])
+        self.catch_up(first)
+        site.lose(*first.nodes)
+        self.on_each_place(self.refuses, "shard 1 has writes after")
+        self.on_each_place(self.restores, KEYS, *NOW, shards=2)
+
+    def test_shards_that_stop_in_turn_keep_their_last_writes(self) -> None:
+        site, deployment = self.site, self.start()
+        first, second = deployment.shards
+        self.back_up(deployment, [])
+        self.add_set(deployment, KEYS)
+        site.stop(*second.nodes)
+        site.pass_second()
+        write(first.nodes[0], [first.key("late")])
+        site.stop(*first.nodes)
+        self.on_each_place(self.restores, KEYS + [first.key("late")], shards=2)
+
     def add_set(self, deployment: Deployment, keys: Keys) -> None:
         self.write_keys(deployment, keys)
         for place in self.site.live_places().values():
@@ -230,6 +255,31 @@ class ShardChoices(ChoiceCase):
         self.on_each_place(self.marks_incomplete, 1)
         self.on_each_place(self.refuses, "shard 2")
         self.on_each_place(self.lists, KEYS[:20])
+
+    def test_a_drill_that_has_rejoined_needs_a_choice(self) -> None:
+        """It has its original's deployment id, unlike a clone."""
+        site, production = self.site, Deployment(self, 1).start()
+        self.add_set(production, ["real"])
+        production.end_clean()
+        target = self.new_target()
+        site.run("shard", "restore", site.url, target)
+        drill = self.start_restored(target, Deployment(self, 1))
+        self.operate(drill, "rejoin", "--all")
+        site.pass_second()
+        self.add_set(drill, ["drill"])
+        drill.end_clean()
+        production.start(init=False)
+        for place in site.live_places().values():
+            self.restores(place, ["real", "drill"], shards=1)
+            self.assertIn("another history", self.expect(
+                REFUSED, "shard", "backup", place, "--keep", "1", "--endpoint",
+                production.shard(1).endpoint(), later_s=0))
+            _, refusal = self.refuses(place, "several histories")
+            self.assertCountEqual(self.run_printed(refusal),
+                                  [["real"], ["drill", "real"]])
+            self.drop(place + "/shard-1", ["drill", "real"])
+            self.operate(production, "backup", place, "--keep", "1")
+            self.restores(place, ["real"], shards=1)
 
     def test_shards_of_two_backups_do_not_rejoin(self) -> None:
         deployment = self.start_without_archives()
