@@ -42,7 +42,7 @@ $(call library,kvctl,\
     backup/restore/restore_target.c backup/restore/restore_verbs.c \
     backup/restore/salvage_verb.c backup/restore/survey.c \
     backup/restore/survey_read.c backup/restore/survey_sets.c \
-    backup/shards/backup_sets.c backup/shards/checkpoint_mirror.c \
+    backup/backup_sets.c backup/shards/checkpoint_mirror.c \
     backup/shards/common_moment.c backup/shards/remote_store.c \
     backup/shards/set_create.c backup/shards/set_prune.c \
     cli/advice.c cli/amount_text.c cli/arguments.c cli/connections_text.c \

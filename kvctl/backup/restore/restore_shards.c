@@ -9,7 +9,7 @@
 #include "kvctl/cli/output.h"
 #include "kvctl/cli/privacy.h"
 #include "kvctl/db/db_verbs.h"
-#include "kvctl/backup/shards/backup_sets.h"
+#include "kvctl/backup/backup_sets.h"
 
 /* Beside a shard's directory, until all shards are restored. */
 #define PROGRESS_SUFFIX ".source"

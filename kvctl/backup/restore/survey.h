@@ -13,7 +13,7 @@
 #include "common/engine/shard/slot_table.h"
 #include "kvctl/backup/bucket/provenance.h"
 #include "kvctl/backup/bucket/bucket_archive.h"
-#include "kvctl/backup/shards/backup_sets.h"
+#include "kvctl/backup/backup_sets.h"
 #include "storaged/archive/archive_list.h"
 
 #define BRANCH_ID_BYTES sizeof("0123abcd")

@@ -6,7 +6,7 @@
 #include "common/base/array.h"
 #include "kvctl/backup/bucket/bucket_layout.h"
 #include "kvctl/cli/field.h"
-#include "kvctl/backup/shards/backup_sets.h"
+#include "kvctl/backup/backup_sets.h"
 
 /* Writes the path by which a set's record names the backup. */
 static void

@@ -2,7 +2,7 @@
 #ifndef KVCTL_BACKUP_SHARDS_SET_PRUNE_H
 #define KVCTL_BACKUP_SHARDS_SET_PRUNE_H
 
-#include "kvctl/backup/shards/backup_sets.h"
+#include "kvctl/backup/backup_sets.h"
 #include "storaged/backup/backup_retention.h"
 
 /* There must be a set. Prints what it removes, and any failure. */

@@ -1,4 +1,4 @@
-#include "kvctl/backup/shards/backup_sets.h"
+#include "kvctl/backup/backup_sets.h"
 
 #include <errno.h>
 #include <stdio.h>

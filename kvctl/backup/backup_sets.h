@@ -1,9 +1,10 @@
 /*
  * backup_sets - the directory or bucket prefix that has a deployment's backups.
- * A set is one backup of each shard, and a record that names them (FORMAT.md).
+ * A set is one backup of each shard, and a record that names them
+ * (shards/FORMAT.md).
  */
-#ifndef KVCTL_BACKUP_SHARDS_BACKUP_SETS_H
-#define KVCTL_BACKUP_SHARDS_BACKUP_SETS_H
+#ifndef KVCTL_BACKUP_BACKUP_SETS_H
+#define KVCTL_BACKUP_BACKUP_SETS_H
 
 #include "common/os/file_tree.h"
 #include "kvctl/cli/kvctl.h"
