@@ -414,9 +414,8 @@ add_json_edit(struct stream_applier *applier, struct error *err)
 	if (applier->edit_support == EDIT_SUPPORT_NONE &&
 	    edit_support_check_unrecorded(applier->options.targets, made->words,
 		made->count,
-		applier->options.reader == NULL ||
-		    command_names_have(
-			applier->options.skipped, slice_of_string("JSON")),
+		command_names_have(
+		    applier->options.skipped, slice_of_string("JSON")),
 		err) != STATUS_OK)
 		return err->code;
 	output = edit_output_of(applier);
