@@ -105,7 +105,8 @@ $(call library,kvctl,\
     migrate/target/deadline_pass.c migrate/target/edit_script.c \
     migrate/target/function_libraries.c migrate/target/import_mark.c \
     migrate/target/key_range.c migrate/target/node_command.c \
-    migrate/target/node_link.c migrate/target/node_writer.c \
+    migrate/target/node_fence.c migrate/target/node_link.c \
+    migrate/target/node_writer.c migrate/target/target_fences.c \
     migrate/target/target_marks.c migrate/target/target_set.c \
     migrate/target/target_stream.c \
     migrate/to_redis/change_set.c migrate/to_redis/export_progress.c \
@@ -113,6 +114,7 @@ $(call library,kvctl,\
     migrate/to_redis/redis_export_indexes.c \
     migrate/to_redis/redis_export_large.c \
     migrate/to_redis/redis_export_libraries.c migrate/to_redis/redis_target.c \
+    migrate/to_redis/write_count.c \
     node/backup_claim.c node/collection_sweep.c node/doctor.c \
     node/facts_source.c node/index_verbs.c node/limit_verbs.c \
     node/node_verbs.c node/password_report.c node/refused_files.c \

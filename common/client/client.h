@@ -64,6 +64,8 @@ struct client_options {
 	 */
 	const char *tls_certificate;
 	const char *tls_key;
+	/* For failover.h: an import's connections pass the store's fences. */
+	bool is_import;
 };
 
 enum status client_open(const struct client_options *options,

@@ -241,6 +241,8 @@ static enum status
 connect_client(const struct call *call, struct failover *nodes)
 {
 	const struct client_options *options = &call->failover->options;
+	const struct frame_request import = {
+	    .opcode = FRAME_OPCODE_IMPORT_SOURCE};
 	struct client_options now = *options;
 	enum status status;
 
@@ -257,12 +259,18 @@ connect_client(const struct call *call, struct failover *nodes)
 		    : FRAME_STATUS_INVALID;
 		return status;
 	}
-	if (options->secret != NULL &&
-	    client_log_in(nodes->own_client, options, call->out, call->err) !=
-		STATUS_OK) {
+	if ((options->secret != NULL &&
+		client_log_in(nodes->own_client, options, call->out,
+		    call->err) != STATUS_OK) ||
+	    (options->is_import &&
+		client_call(nodes->own_client, &import, call->out, call->err) !=
+		    STATUS_OK)) {
 		disconnect_nodes(call->failover, nodes);
 		call->out->failure.text = SLICE_EMPTY;
-		return call->err->code;
+		return call->out->failure.status == FRAME_STATUS_UNKNOWN_OPCODE
+		    ? error_set(
+			  call->err, STATUS_VERSION, FAILOVER_LACKS_FENCES_TEXT)
+		    : call->err->code;
 	}
 	return STATUS_OK;
 }

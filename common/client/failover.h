@@ -34,6 +34,10 @@
 
 struct failover_routes;
 
+#define FAILOVER_LACKS_FENCES_TEXT                                           \
+	"the node's release accepts writes during a migration; upgrade the " \
+	"node first"
+
 struct failover {
 	struct client_options options; /* `endpoint` is that of the last call */
 	char **endpoints; /* each with a port */

@@ -110,6 +110,9 @@ judge(const struct frame_request *request, const struct user *user,
 	switch (request->opcode) {
 	case FRAME_OPCODE_INFO:
 	case FRAME_OPCODE_SHARD:
+	case FRAME_OPCODE_IMPORT_SOURCE:
+	case FRAME_OPCODE_FENCES: /* frame_fence.c checks each fence */
+	case FRAME_OPCODE_FENCE:
 		return ACCESS_GRANTED;
 	case FRAME_OPCODE_MOVE:
 		/* A source also gets the key of the cursor. */
@@ -175,6 +178,7 @@ log_changes(
 	    request->opcode == FRAME_OPCODE_CHECK ||
 	    request->opcode == FRAME_OPCODE_SLOTS ||
 	    request->opcode == FRAME_OPCODE_STEP ||
+	    request->opcode == FRAME_OPCODE_FENCE ||
 	    !frame_opcode_is_write((uint8_t)request->opcode))
 		return;
 	if (request->opcode != FRAME_OPCODE_BATCH)

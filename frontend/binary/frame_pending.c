@@ -28,6 +28,8 @@ frame_pending_status(enum status status)
 	case STATUS_NO_SPACE:
 	case STATUS_OVER_QUOTA:
 		return FRAME_STATUS_NO_SPACE;
+	case STATUS_READ_ONLY:
+		return FRAME_STATUS_FORBIDDEN;
 	default:
 		return FRAME_STATUS_INTERNAL;
 	}
@@ -47,9 +49,15 @@ frame_pending_fail(const struct frame_pending *pending, const struct error *err,
 	    .text = slice_of_string(err->text),
 	};
 
-	/* The source must cancel its move, and not wait for an upgrade. */
-	if (pending->opcode == FRAME_OPCODE_STEP && err->code == STATUS_VERSION)
+	/* A move or a migration must end, and not wait for an upgrade. */
+	if (err->code == STATUS_VERSION &&
+	    (pending->opcode == FRAME_OPCODE_STEP ||
+		pending->opcode == FRAME_OPCODE_FENCE))
 		failure.status = FRAME_STATUS_INVALID;
+	if (err->code == STATUS_READ_ONLY) {
+		failure.detail = FRAME_DETAIL_READ_ONLY;
+		failure.retry_after_ms = 0;
+	}
 	frame_reply_failure(out, pending->opcode, pending->id, &failure);
 }
 

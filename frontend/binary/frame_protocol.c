@@ -5,6 +5,7 @@
 #include "frontend/binary/frame_access.h"
 #include "frontend/binary/frame_backup.h"
 #include "frontend/binary/frame_call.h"
+#include "frontend/binary/frame_fence.h"
 #include "frontend/binary/frame_pending.h"
 #include "frontend/binary/frame_queued_reads.h"
 #include "frontend/binary/frame_route.h"
@@ -72,6 +73,8 @@ static const uint8_t operations[] = {
     [FRAME_OPCODE_MOVE] = METRIC_OPERATION_COUNT,
     [FRAME_OPCODE_SIZES] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_BACKUP] = METRIC_OPERATION_OTHER,
+    [FRAME_OPCODE_FENCES] = METRIC_OPERATION_OTHER,
+    [FRAME_OPCODE_IMPORT_SOURCE] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_GET] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_STAT] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_MULTI_GET] = METRIC_OPERATION_GET,
@@ -86,6 +89,7 @@ static const uint8_t operations[] = {
     [FRAME_OPCODE_DELETE_RANGE] = METRIC_OPERATION_DELETE_RANGE,
     [FRAME_OPCODE_SLOTS] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_STEP] = METRIC_OPERATION_OTHER,
+    [FRAME_OPCODE_FENCE] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_BATCH] = METRIC_OPERATION_BATCH,
 };
 
@@ -231,6 +235,10 @@ run_call(struct session *session, struct frame_call *call)
 	case FRAME_OPCODE_WATCH:
 		return frame_watch_begin(
 		    session, &frames->request, &frames->watch, call->out);
+	case FRAME_OPCODE_FENCES:
+	case FRAME_OPCODE_FENCE:
+	case FRAME_OPCODE_IMPORT_SOURCE:
+		return frame_fence_run(session, call);
 	default:
 		return frame_call_run(call);
 	}
@@ -260,7 +268,8 @@ frame_answer(struct session *session, struct request *request)
 	tcp_forget_failure(tcp);
 	if (UNLIKELY(
 		session_is_paused(session, request->class == REQUEST_WRITE)) &&
-	    !is_between_shards(frames->request.opcode))
+	    !is_between_shards(frames->request.opcode) &&
+	    frames->request.opcode != FRAME_OPCODE_FENCE)
 		return ANSWER_WAITS;
 	if (UNLIKELY(identity_is_limited(&session->identity) ||
 		frames->request.opcode == FRAME_OPCODE_AUTH ||

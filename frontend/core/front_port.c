@@ -28,6 +28,7 @@
 #include "frontend/core/eviction/evictor.h"
 #include "common/engine/reader/use_history.h"
 #include "frontend/core/password/configured_password.h"
+#include "frontend/core/session/write_fence.h"
 #include "frontend/core/session/write_pacing.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/store/cold_reads.h"
@@ -90,6 +91,7 @@ reader_open(struct front *front)
 	    .cache_bytes = settings_u64(front->settings, CONFIG_CACHE_SIZE),
 	    .goes_by_store_clock =
 		settings_has(front->settings, DERIVED_REPLICATED),
+	    .resolves_held = true,
 	};
 
 	front->reader = view_reader_create(&options);
@@ -128,6 +130,7 @@ write_client_open(struct front *front, struct error *err)
 	    .on_result = on_result,
 	    .on_room = session_on_batch_room,
 	    .is_short = is_disk_short,
+	    .screen = &write_fence_screen,
 	    .context = front,
 	};
 

@@ -27,7 +27,8 @@ $(call library,frontend/core,\
     session/session_requests.c session/session_settling.c \
     session/session_shortage.c session/session_stop.c session/session_turns.c \
     session/staged_commit.c session/staged_key.c session/staging.c \
-    session/trace.c session/write_pacing.c session/write_quota.c \
+    session/trace.c session/write_fence.c session/write_pacing.c \
+    session/write_quota.c \
     store/cold_reads.c store/element_edit.c store/element_walk.c \
     store/entity_tags.c store/exact_counts.c store/list_ref.c \
     store/queue_probe.c store/reads.c store/snapshots.c store/write_effect.c \

@@ -2,9 +2,11 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/engine/command/fence.h"
 #include "common/engine/command/growth.h"
 #include "common/engine/shard/slot.h"
 #include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_screen.h"
 
 #define TOKENS_MIN 64
 
@@ -43,6 +45,7 @@ write_batch_close(struct write_batch *batch)
 		return;
 	drop_begun(batch);
 	batch_builder_deinit(&batch->builder);
+	batch_builder_deinit(&batch->screened);
 	mem_free(batch->tokens);
 	mem_free(batch);
 }
@@ -55,6 +58,8 @@ write_batch_reset(struct write_batch *batch)
 	size_t capacity = batch->token_capacity;
 
 	drop_begun(batch);
+	if (UNLIKELY(batch->screened.buffer.capacity > 0))
+		batch_builder_deinit(&batch->screened);
 	if (builder.buffer.capacity > BUILDER_BYTES_KEPT)
 		batch_builder_deinit(&builder);
 	else
@@ -89,7 +94,8 @@ write_batch_take(struct write_batch *batch, void *owner)
 
 	CHECK(groups > 0);
 	batch->size_bytes = batch_builder_commands_bytes(&batch->builder);
-	token_add(batch, (struct write_token){owner, (uint32_t)groups});
+	token_add(batch,
+	    (struct write_token){.owner = owner, .groups = (uint32_t)groups});
 }
 
 /* Of the owner `first` so many groups are done. */
@@ -290,8 +296,8 @@ translate_refusal(struct refusal_search *search,
 	    .reason = search->error.text};
 }
 
-uint64_t
-write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
+static inline uint64_t
+deliver(const struct write_batch *batch, const struct reply *reply,
     void (*on_result)(
 	void *context, void *owner, const struct write_result *result),
     void *context)
@@ -303,8 +309,9 @@ write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
 	struct refusal_search search;
 	struct reply_cursor cursor;
 
-	search.commands =
-	    batch_builder_since(&batch->builder, &(struct batch_mark){0});
+	search.commands = batch_builder_since(
+	    batch->refusal != NULL ? &batch->screened : &batch->builder,
+	    &(struct batch_mark){0});
 	search.sequence = reply->first_sequence + 1;
 	for (; UNLIKELY(part != NULL); part = part->before) {
 		part->results.next = next;
@@ -337,4 +344,121 @@ write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
 		}
 	}
 	return cursor.sequence - 1;
+}
+
+/* Fences */
+
+static struct batch_cursor
+first_command(const struct write_batch *batch)
+{
+	return batch_builder_since(&batch->builder, &(struct batch_mark){0});
+}
+
+static void
+find_refusals(const struct write_screen *screen, void *context,
+    struct write_batch *batch, struct batch_builder *prelude)
+{
+	struct batch_cursor cursor = first_command(batch);
+	struct command command;
+	bool group_end;
+
+	for (size_t i = 0; i < batch->token_count; i++) {
+		struct write_token *token = &batch->tokens[i];
+
+		token->is_refused = false;
+		for (uint32_t left = token->groups; left > 0;
+		     left -= group_end) {
+			const char *refusal;
+
+			CHECK(batch_cursor_next(&cursor, &command, &group_end));
+			if (token->is_refused || token->owner == NULL)
+				continue;
+			refusal = screen->check(
+			    context, token->owner, &command, prelude);
+			token->is_refused = refusal != NULL;
+			if (token->is_refused)
+				batch->refusal = refusal;
+		}
+	}
+}
+
+/* Takes `count` joined groups, and adds them or as many empty ones. */
+static bool
+copy_transaction(struct batch_cursor *cursor, uint32_t count, bool is_refused,
+    struct batch_builder *out)
+{
+	const struct batch_mark begun = batch_builder_mark(out);
+	struct command command;
+	bool group_end;
+
+	for (; count > 0; count -= group_end) {
+		CHECK(batch_cursor_next(cursor, &command, &group_end));
+		if (is_refused ? group_end && !fence_add_empty_group(out)
+			       : !batch_builder_add_valid(out, &command))
+			return false;
+		if (group_end && !is_refused)
+			batch_builder_end_group(out);
+	}
+	return is_refused || batch_builder_join(out, &begun);
+}
+
+bool
+write_batch_screen(struct write_batch *batch, const struct write_screen *screen,
+    void *context, struct batch_builder *prelude)
+{
+	struct batch_cursor cursor = first_command(batch);
+
+	find_refusals(screen, context, batch, prelude);
+	if (batch->refusal == NULL)
+		return true;
+	batch_builder_reset(&batch->screened);
+	for (size_t i = 0; i < batch->token_count; i++) {
+		const struct write_token *token = &batch->tokens[i];
+		uint32_t count;
+
+		for (uint32_t left = token->groups; left > 0; left -= count) {
+			count = batch_cursor_transaction_size(cursor);
+			if (!copy_transaction(&cursor, count, token->is_refused,
+				&batch->screened))
+				return false;
+		}
+	}
+	return true;
+}
+
+struct screened_delivery {
+	const struct write_batch *batch;
+	size_t next; /* of the owners */
+	void (*on_result)(
+	    void *context, void *owner, const struct write_result *result);
+	void *context;
+};
+
+/* Replaces the result of a refused owner's empty groups. */
+static void
+deliver_screened(void *context, void *owner, const struct write_result *result)
+{
+	struct screened_delivery *delivery = context;
+	const struct write_batch *batch = delivery->batch;
+	bool has_begun = delivery->next == 0 && batch->begun != NULL;
+	const struct write_result refusal = {
+	    .outcome = has_begun ? WRITE_UNKNOWN : WRITE_NOT_APPLIED,
+	    .status = has_begun ? STATUS_UNKNOWN : STATUS_READ_ONLY,
+	    .reason = batch->refusal};
+
+	delivery->on_result(delivery->context, owner,
+	    batch->tokens[delivery->next++].is_refused ? &refusal : result);
+}
+
+uint64_t
+write_batch_deliver(const struct write_batch *batch, const struct reply *reply,
+    void (*on_result)(
+	void *context, void *owner, const struct write_result *result),
+    void *context)
+{
+	struct screened_delivery screened = {batch, 0, on_result, context};
+	bool is_screened = batch->refusal != NULL;
+
+	return deliver(batch, reply, is_screened ? deliver_screened : on_result,
+	    is_screened ? &screened : context);
 }

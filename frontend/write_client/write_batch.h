@@ -17,11 +17,13 @@
 #include "common/engine/command/reply.h"
 
 struct write_result;
+struct write_screen;
 
 /* Whose groups these are, which stay together. */
 struct write_token {
 	void *owner;
 	uint32_t groups;
+	bool is_refused; /* valid while the batch has a refusal */
 };
 
 /* Results of a transaction whose other groups go again. */
@@ -56,6 +58,11 @@ struct write_batch {
 	bool is_resent; /* it was in doubt when it was last sent */
 	bool is_reported; /* its groups have their results already */
 	bool was_renewed; /* refused once, and sent as a new writer's */
+	/* For write_screen.h. Unchanged while the batch is in doubt. */
+	uint8_t prelude_count;
+	uint64_t stamp;
+	const char *refusal; /* NULL: `builder` is sent, and not `screened` */
+	struct batch_builder screened;
 	TAILQ_ENTRY(write_batch) link;
 };
 
@@ -101,5 +108,13 @@ void write_batch_encode(struct write_batch *batch);
  * before it, or is one too many of those that drain; else the count of owners.
  */
 size_t write_batch_first_other(const struct write_batch *batch);
+
+/*
+ * Marks the refused owners, and builds batch->screened if there are any.
+ * Returns false if that has no room.
+ */
+bool
+write_batch_screen(struct write_batch *batch, const struct write_screen *screen,
+    void *context, struct batch_builder *prelude) MUST_CHECK;
 
 #endif

@@ -15,6 +15,7 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/mem.h"
+#include "common/engine/command/fence.h"
 #include "common/ipc/ipc_client.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
@@ -24,9 +25,13 @@
 #include "frontend/write_client/gather.h"
 #include "frontend/write_client/write_batch.h"
 #include "frontend/write_client/write_client_state.h"
+#include "frontend/write_client/write_screen.h"
 
 /* How long until a sink that refused is asked again. */
 #define HOLD_MS 20
+
+/* A prelude that keeps failing must not hold up its batch. */
+#define PRELUDES_MAX 4
 
 /* Applying such a batch takes less time than its commit. */
 #define SMALL_BATCH_BYTES 4096U
@@ -455,7 +460,9 @@ batch_send(struct write_client *client, struct write_batch *batch)
 	client_note_sent(client, batch->size_bytes, client->gather.sent_ns);
 	client_move(client, CLIENT_SENDING);
 	ipc_client_send(client->ipc, IPC_WRITE,
-	    batch_builder_finish(&batch->builder, &origin, 0));
+	    batch_builder_finish(
+		batch->refusal != NULL ? &batch->screened : &batch->builder,
+		&origin, batch->stamp));
 }
 
 /* Whether a batch to which groups may still come is to wait for them. */
@@ -513,6 +520,52 @@ split_first(struct write_client *client, size_t first)
 	send_again(client, batch);
 }
 
+static void batch_drop(struct write_client *client, struct write_batch *batch,
+    enum write_outcome outcome, enum status status, const char *reason);
+
+/* Sends a batch without an owner before all others. */
+static void
+send_first(struct write_client *client, struct write_batch *batch)
+{
+	write_batch_take(batch, NULL);
+	batch->is_reported = true;
+	send_again(client, batch);
+}
+
+/* Returns false if the batch is no longer the first one. */
+static __attribute__((noinline)) bool
+screen_fenced(struct write_client *client, struct write_batch *batch)
+{
+	struct write_batch *prelude = batch_new(client);
+	bool has_room = write_batch_screen(batch, client->options.screen,
+	    client->options.context, &prelude->builder);
+
+	batch->is_closed = true;
+	if (has_room && prelude->builder.end.group_count > 0 &&
+	    batch->prelude_count++ < PRELUDES_MAX) {
+		send_first(client, prelude);
+		return false;
+	}
+	batch_free(client, prelude);
+	if (!has_room)
+		batch_drop(client, batch, WRITE_NOT_APPLIED, STATUS_BUSY,
+		    "too many writes are refused because of a migration");
+	return has_room;
+}
+
+/* Returns false if the batch is no longer the first one. */
+static bool
+screen(struct write_client *client, struct write_batch *batch)
+{
+	/* A batch that may be in the log is repeated as it was. */
+	if (client->options.screen == NULL || batch->is_in_doubt)
+		return true;
+	batch->refusal = NULL;
+	return LIKELY(!client->options.screen->begin(client->options.context,
+		   batch->stamp != 0, &batch->stamp)) ||
+	    screen_fenced(client, batch);
+}
+
 static void
 work_run(void *context)
 {
@@ -532,7 +585,10 @@ work_run(void *context)
 	    !first->is_reported && client->options.is_short != NULL &&
 	    client->options.is_short(client->options.context))
 		split_first(client, write_batch_first_other(first));
-	batch_send(client, first);
+	if (screen(client, first))
+		batch_send(client, first);
+	else
+		loop_defer(client->loop, &client->work);
 }
 
 static void
@@ -734,11 +790,11 @@ acknowledge_reply(struct write_client *client)
 
 	CHECK(batch_builder_add(&batch->builder, &nothing));
 	batch_builder_end_group(&batch->builder);
-	write_batch_take(batch, NULL);
-	/* No owner waits for its result. */
-	batch->is_reported = true;
-	send_again(client, batch);
+	send_first(client, batch);
 }
+
+static void on_refused(
+    struct write_client *client, struct write_batch *batch, enum status status);
 
 static void
 on_answered(struct write_client *client, struct write_batch *batch,
@@ -749,6 +805,14 @@ on_answered(struct write_client *client, struct write_batch *batch,
 	struct error err;
 	enum status status = reply_decode(payload, &reply, &err);
 
+	/* The leader has logged a substitute, so the batch is checked again. */
+	if (status == STATUS_OK && batch->stamp != 0 &&
+	    reply.number == batch->number &&
+	    reply.group_count == fence_substitute_groups(batch->group_count)) {
+		client->next_number++;
+		on_refused(client, batch, STATUS_BUSY);
+		return;
+	}
 	if (status == STATUS_OK &&
 	    (reply.number != batch->number ||
 		reply.group_count != batch->group_count ||

@@ -36,6 +36,7 @@
 
 struct batch_builder;
 struct write_client;
+struct write_screen;
 struct loop;
 
 enum write_outcome {
@@ -51,8 +52,8 @@ struct write_result {
 	struct reply_cursor commands;
 	enum group_result worst; /* of all groups */
 	/*
-	 * If not: BUSY, NO_SPACE, TIMEOUT, UNAVAILABLE, INVALID, UNKNOWN, or
-	 * MOVED for a foreign key (common/engine/shard/slot.h).
+	 * If not: BUSY, NO_SPACE, TIMEOUT, UNAVAILABLE, INVALID, UNKNOWN,
+	 * MOVED for a foreign key (common/engine/shard/slot.h), or READ_ONLY.
 	 */
 	enum status status;
 	/*
@@ -79,6 +80,7 @@ struct write_client_options {
 	 * shares a batch with others (common/engine/command/growth.h). Or NULL.
 	 */
 	bool (*is_short)(void *context);
+	const struct write_screen *screen; /* NULL: no write is checked */
 	void *context;
 };
 

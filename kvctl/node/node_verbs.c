@@ -9,6 +9,7 @@
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cluster/cluster_advice.h"
 #include "kvctl/connect/control.h"
+#include "kvctl/db/unfinished_import.h"
 #include "kvctl/node/backup_claim.h"
 #include "kvctl/cli/connections_text.h"
 #include "kvctl/cli/field.h"
@@ -128,7 +129,7 @@ extend_status(const json_t *facts)
 {
 	static const char *const copied[] = {"store", "backup_targets",
 	    "writes", "state", "crash_loop", "requests", "password",
-	    "open_users"};
+	    "open_users", "migration"};
 	const json_t *archive = json_object_get(facts, "archive");
 	json_t *status = json_object_get(facts, "server");
 
@@ -276,6 +277,8 @@ print_status(const json_t *answer, const char *writes_text)
 	    seconds_of(answer, "uptime_ms"), field_text(answer, "version"));
 	if (writes_text[0] != '\0')
 		printf("writes     %s\n", writes_text);
+	if (!field_is(answer, "migration", ""))
+		printf("MIGRATION  %s\n", field_text(answer, "migration"));
 	json_object_foreach(json_object_get(answer, "requests"), class, warning)
 	    printf("FAULT      %s: %s\n", class, json_string_value(warning));
 	if (field_text(answer, "crash_loop")[0] != '\0')
@@ -319,8 +322,11 @@ kvctl_status(const struct kvctl *kvctl)
 	if (is_looping)
 		json_object_set_new(
 		    facts, "crash_loop", json_string(crash.report));
-	if (is_local)
+	if (is_local) {
 		facts_source_complete(kvctl, facts);
+		json_object_set_new(
+		    facts, "migration", unfinished_import_find_refusal(kvctl));
+	}
 	status = extend_status(facts);
 	/* Its state stays ready, because scripts wait for that to repair it. */
 	if (node_facts_has_worker(facts, "sharder") &&

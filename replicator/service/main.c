@@ -159,6 +159,16 @@ find_room(void *context)
 	return status.space;
 }
 
+static uint64_t
+find_fences(void *context)
+{
+	struct service *service = context;
+	struct control_status status = control_monitor_read(
+	    service->store_monitor, clock_monotonic_ms(&clock_system));
+
+	return status.fences_sequence;
+}
+
 static void
 on_await(void *context)
 {
@@ -451,6 +461,7 @@ serve(
 		.worker_count = (unsigned)settings_u64_or(
 		    service->settings, CONFIG_SCRIPT_WORKERS, 0)},
 	    .find_room = find_room,
+	    .find_fences = find_fences,
 	    .on_await = on_await,
 	    .context = service,
 	};

@@ -3,6 +3,7 @@
 #include "common/base/version.h"
 #include "common/engine/command/batch.h"
 #include "common/engine/command/format_floor.h"
+#include "common/engine/command/system_keys.h"
 #include "replicator/node/replicator.h"
 #include "replicator/protocol/hello.h"
 
@@ -42,6 +43,40 @@ check_features(struct replicator *replicator, uint32_t used, uint32_t needed,
 	return STATUS_OK;
 }
 
+static bool
+stores_fences(const struct batch *batch)
+{
+	struct batch_cursor cursor = batch_cursor_at_start(batch);
+	struct command command;
+	bool group_end;
+
+	while (batch_cursor_next(&cursor, &command, &group_end))
+		if (command.database == SYSTEM_DATABASE &&
+		    command.op == COMMAND_PUT &&
+		    slice_equal(command.key, slice_of_string(FENCES_KEY)))
+			return true;
+	return false;
+}
+
+/* The releases that enforce fences are those that know FEATURE_APPLY_V5. */
+static enum status
+check_fences(
+    struct replicator *replicator, const struct batch *batch, struct error *err)
+{
+	struct replicator_member member;
+
+	for (size_t i = 0; replicator_member(replicator, i, &member); i++)
+		if (member.hello->software[0] != '\0' &&
+		    (hello_release_features(member.hello->software) &
+			FEATURE_APPLY_V5) == 0 &&
+		    stores_fences(batch))
+			return error_set(err, STATUS_VERSION,
+			    "%s runs %s, which would accept writes during a "
+			    "migration; upgrade it first",
+			    member.server->name, member.hello->software);
+	return STATUS_OK;
+}
+
 enum status
 members_check_voters(struct replicator *replicator, uint32_t used,
     const struct batch *batch, struct error *err)
@@ -69,6 +104,9 @@ members_check(struct replicator *replicator, uint32_t used,
 		return err->code;
 	if (batch->kind != BATCH_WRITES)
 		return STATUS_OK;
+	if ((used & FEATURE_APPLY_V5) == 0 && batch->features != 0 &&
+	    check_fences(replicator, batch, err) != STATUS_OK)
+		return err->code;
 	return check_features(replicator, used, batch->features, err);
 }
 

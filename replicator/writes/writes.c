@@ -9,6 +9,7 @@
 #include "common/base/memory_budget.h"
 #include "common/base/sync_point.h"
 #include "common/engine/command/batch.h"
+#include "common/engine/command/fence.h"
 #include "common/engine/command/format_floor.h"
 #include "common/ipc/ipc_server.h"
 #include "common/protocols/workers/script_batch.h"
@@ -72,6 +73,8 @@ struct write {
 	struct slice batch; /* the request's; of another node's, a copy */
 	struct batch_origin origin;
 	bool is_in_doubt; /* it may be in a log, or get there */
+	uint64_t stamp; /* of the fences that its frontend has checked */
+	uint32_t group_count;
 	bool may_set_deadlines;
 	bool has_range_check;
 	uint64_t due_ms;
@@ -92,6 +95,8 @@ struct writes {
 	struct proposals *proposals;
 	struct scripts *scripts;
 	uint64_t applied_index; /* here */
+	uint64_t led_term; /* the last one in which this node has led */
+	uint64_t inherited_index; /* the log's last when that term began */
 	struct write_hold *hold;
 	uint64_t hold_index; /* of the last write before it; 0: not known yet */
 	struct writers writers;
@@ -213,6 +218,8 @@ insert(struct writes *writes, struct write *write, const struct batch *batch,
 	write->state = WRITE_WAITING;
 	write->batch = bytes;
 	write->origin = batch->origin;
+	write->stamp = batch->stamp_ms;
+	write->group_count = batch->group_count;
 	writes->bytes[WRITE_WAITING] += bytes.size;
 	TAILQ_INSERT_TAIL(&writes->all, write, link);
 	write->may_set_deadlines = deadlines_may_be_in(batch);
@@ -321,6 +328,8 @@ writes_add(
 		writes->bytes[write->state] -= write->batch.size;
 		writes->bytes[write->state] += payload.size;
 		write->batch = payload;
+		write->stamp = batch.stamp_ms;
+		write->group_count = batch.group_count;
 	}
 	write->request = request;
 	write->due_ms = now_ms(writes) + writes->options.wait_ms;
@@ -545,19 +554,27 @@ on_proposal_done(void *context, struct proposal *proposal, enum status status)
 	wake(writes);
 }
 
+/* The entries of earlier leaders may change the fences. */
+static bool
+knows_fences(const struct writes *writes)
+{
+	return writes->applied_index >= writes->inherited_index;
+}
+
 void
 writes_on_index(struct writes *writes, uint64_t index)
 {
-	writes->applied_index = index;
 	if (writes_await_index(writes))
 		wake(writes);
+	writes->applied_index = index;
 }
 
 bool
 writes_await_index(const struct writes *writes)
 {
 	return writes->bytes[WRITE_RUNNING] > 0 ||
-	    write_hold_is_pending(writes->hold);
+	    write_hold_is_pending(writes->hold) ||
+	    (writes->bytes[WRITE_WAITING] > 0 && !knows_fences(writes));
 }
 
 /* Whether others are to wait for them. */
@@ -576,9 +593,30 @@ await_scripts(struct writes *writes)
 		writes->bytes[WRITE_WAITING] >= BUNDLE_BYTES_MIN);
 }
 
+/*
+ * Logs a batch that changes nothing, in place of one that was checked against
+ * other fences. Its reply reaches the frontend when that node has the current
+ * ones.
+ */
+static bool
+add_substitute(struct proposal *proposal, const struct write *write)
+{
+	struct batch_builder builder = {0};
+	bool is_added;
+
+	for (uint32_t i = fence_substitute_groups(write->group_count); i > 0;
+	     i--)
+		CHECK(fence_add_empty_group(&builder));
+	is_added = proposal_add(
+	    proposal, batch_builder_finish(&builder, &write->origin, 0), false);
+	batch_builder_deinit(&builder);
+	return is_added;
+}
+
 static void
 fill(struct writes *writes, struct proposal *proposal)
 {
+	uint64_t fences = writes->options.find_fences(writes->options.context);
 	struct batch_origin origin;
 	struct slice outcome;
 	struct write *write;
@@ -591,7 +629,8 @@ fill(struct writes *writes, struct proposal *proposal)
 		if (write == NULL || write->state != WRITE_RUNNING)
 			continue;
 		move(writes, write, WRITE_WAITING);
-		if (batch_decode(outcome, &batch, &ignored) != STATUS_OK ||
+		if (fence_stamp_is_outdated(write->stamp, fences) ||
+		    batch_decode(outcome, &batch, &ignored) != STATUS_OK ||
 		    !proposal_add(proposal, outcome, batch.has_range_check))
 			continue;
 		ticks_note_batch(writes->ticks, &batch);
@@ -600,8 +639,10 @@ fill(struct writes *writes, struct proposal *proposal)
 	}
 	TAILQ_FOREACH(write, &writes->all, link) {
 		if (write->state != WRITE_WAITING ||
-		    !proposal_add(
-			proposal, write->batch, write->has_range_check))
+		    !(fence_stamp_is_outdated(write->stamp, fences)
+			    ? add_substitute(proposal, write)
+			    : proposal_add(proposal, write->batch,
+				  write->has_range_check)))
 			continue;
 		/* A time to live counts from the stamp, not the arrival. */
 		if (write->may_set_deadlines &&
@@ -615,7 +656,7 @@ fill(struct writes *writes, struct proposal *proposal)
 static void
 propose(struct writes *writes)
 {
-	bool waits = await_scripts(writes);
+	bool waits = await_scripts(writes) || !knows_fences(writes);
 
 	while (!writes->is_refused && !waits) {
 		size_t under_way = proposals_count(writes->proposals);
@@ -696,6 +737,11 @@ work_run(void *context)
 
 	replicator_status(writes->options.replicator, &status);
 	if (status.role == REPLICATOR_LEADER) {
+		if (UNLIKELY(status.term != writes->led_term)) {
+			writes->led_term = status.term;
+			writes->inherited_index = status.last_index;
+			writes->options.on_await(writes->options.context);
+		}
 		propose(writes);
 		if (UNLIKELY(write_hold_is_pending(writes->hold)))
 			confirm_hold(writes, status.last_index);

@@ -61,6 +61,8 @@ struct writes_options {
 	struct lease_page *lease_page; /* shows frontends what is refused */
 	/* Returns what this node's disk has left. */
 	struct space_room (*find_room)(void *context);
+	/* Returns the sequence of the fences in this node's store. */
+	uint64_t (*find_fences)(void *context);
 	/* What is committed is to be applied without delay. */
 	void (*on_await)(void *context);
 	void *context;

@@ -10,6 +10,7 @@
 #include "common/codec/checksum.h"
 #include "common/engine/command/batch.h"
 #include "common/engine/command/key_space.h"
+#include "common/engine/command/system_keys.h"
 #include "common/engine/journal/journal.h"
 #include "common/engine/lsm/view/control.h"
 #include "common/engine/lsm/view/view.h"
@@ -237,6 +238,11 @@ put_placed_entry(
 		tree_add(commit->tree, entry, hash);
 	if (database != SYSTEM_DATABASE)
 		return false;
+	if (slice_equal(key_space_strip(apply_spaces(commit->apply),
+			    SYSTEM_DATABASE, entry->key),
+		slice_of_string(FENCES_KEY)))
+		commit->fences_sequence =
+		    entry->kind == ENTRY_PUT ? entry->sequence : 0;
 	if (commit->usage != NULL)
 		usage_put_system(commit->usage, entry->key);
 	store_clock_keep_moved(commit->clock,
@@ -274,12 +280,33 @@ store_pass(void *context, const struct entry *entry)
 		changes_put(&commit->changes, entry);
 }
 
+/* The entry has no deadline, so the time does not matter. */
+static void
+find_fences(struct commit *commit)
+{
+	struct apply_key wanted = {0};
+	struct arena memory = {0};
+	struct error unread;
+	struct entry entry;
+	bool found = false;
+
+	if (key_space_place(apply_spaces(commit->apply), SYSTEM_DATABASE,
+		slice_of_string(FENCES_KEY), &memory, &wanted.key)) {
+		wanted.hash = hash64(wanted.key);
+		(void)store_get(commit, &wanted, &entry, &found, &unread);
+	}
+	arena_deinit(&memory);
+	commit->fences_sequence = found ? entry.sequence : 0;
+}
+
 static void
 store_delete_range(void *context, const struct range_tombstone *range)
 {
 	struct commit *commit = context;
 
 	tree_add_range(commit->tree, range);
+	if (UNLIKELY(commit->fences_sequence != 0))
+		find_fences(commit);
 	if (commit->index_feed.is_live)
 		index_feed_delete_range(
 		    &commit->index_feed, apply_spaces(commit->apply), range);
@@ -360,6 +387,7 @@ commit_create(const struct shard_config *config, struct tree *tree,
 	if (!is_replicated)
 		apply_allow_leaps(commit->apply);
 	keep_tombstones(commit, point->sequence);
+	find_fences(commit);
 	changes_init(&commit->changes, config, point->sequence);
 	return STATUS_OK;
 }
@@ -544,6 +572,8 @@ publish_spaces(struct commit *commit)
 	    key_spaces_encode(apply_spaces(commit->apply)));
 	control_set_features(
 	    tree_control(commit->tree), apply_features(commit->apply));
+	control_publish_fences(
+	    tree_control(commit->tree), commit->fences_sequence);
 	/* The tables may hold changes that readers have not seen. */
 	if (UNLIKELY((apply_features(commit->apply) & FEATURE_SHARDS) != 0))
 		control_publish_shards(tree_control(commit->tree),

@@ -1,6 +1,7 @@
 /* write - the path of a batch: check, admit, stamp, apply, sync, publish. */
 #include "common/base/check.h"
 #include "common/engine/command/batch.h"
+#include "common/engine/command/fence.h"
 #include "common/engine/journal/journal.h"
 #include "common/metrics/metrics.h"
 #include "storaged/clock/store_clock.h"
@@ -66,6 +67,9 @@ static enum status
 check_admission(const struct commit *commit, const struct batch *batch,
     uint64_t now_ms, struct error *err)
 {
+	if (fence_stamp_is_outdated(batch->stamp_ms, commit->fences_sequence))
+		return error_set(
+		    err, STATUS_BUSY, "a migration has just changed its state");
 	if (disk_space_admit(commit->space, batch,
 		tree_memtable_bytes(commit->tree), now_ms, err) != STATUS_OK ||
 	    disk_space_check_throttle(commit->space, err) != STATUS_OK)

@@ -220,6 +220,7 @@ init_shared(struct index_shared *shared, const struct settings *settings)
 	    .data_directory = settings_string(settings, CONFIG_DATA_DIR),
 	    .clock = &clock_system,
 	    .goes_by_store_clock = settings_has(settings, DERIVED_REPLICATED),
+	    .resolves_held = true,
 	    .cache_bytes = CACHE_BYTES,
 	};
 

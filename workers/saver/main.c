@@ -92,6 +92,7 @@ refresh_reader(struct saver *saver, struct error *err)
 	    .runtime_directory = saver->runtime_directory,
 	    .data_directory = saver->dump.data_directory,
 	    .clock = &clock_system,
+	    .resolves_held = true,
 	    .cache_bytes = CACHE_BYTES,
 	};
 

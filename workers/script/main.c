@@ -169,6 +169,16 @@ discard_round(struct script_worker *scripts, struct ipc_request *request)
 	    slice_of_string("the scripts have to run again"));
 }
 
+/* The script of an import has its round to itself. */
+static bool
+is_import(struct slice payload)
+{
+	struct script_request first;
+
+	return script_request_next(&payload, &first) &&
+	    script_request_is_import(&first);
+}
+
 static void
 run_scripts(struct script_worker *scripts, struct ipc_request *request,
     uint64_t round, struct slice payload, uint32_t count)
@@ -181,6 +191,7 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 		ipc_request_reply(request, err.code, slice_of_string(err.text));
 		return;
 	}
+	(void)view_reader_show_held(scripts->view, is_import(payload));
 	scripts->request = request;
 	subscription_reader_invalidate(scripts->subscriptions);
 	script_round_set_cursors(scripts->round, scripts->cursors);
@@ -276,6 +287,7 @@ open_store(struct script_worker *scripts, const struct settings *settings)
 	    .clock = &clock_system,
 	    .cache_bytes = settings_u64(settings, CONFIG_CACHE_SIZE),
 	    .goes_by_store_clock = settings_has(settings, DERIVED_REPLICATED),
+	    .resolves_held = true,
 	};
 	struct access_log *log;
 	struct tcp_store store;

@@ -274,7 +274,8 @@ reads_time(void *context)
 {
 	const struct overlay *overlay = context;
 
-	return (struct tcp_time){overlay->now_ms, overlay->shown_ms};
+	return (struct tcp_time){overlay->now_ms, overlay->shown_ms,
+	    overlay->snapshot.time(overlay->snapshot.context).resolves_held};
 }
 
 static const struct slot_table *

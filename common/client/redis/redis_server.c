@@ -25,6 +25,9 @@ classify_error(struct slice text, bool is_node, struct error *err)
 	/* A node replies OOM only if waiting cannot make room. */
 	if (is_node && slice_starts_with(text, slice_of_string("OOM")))
 		status = STATUS_OVER_QUOTA;
+	if (is_node &&
+	    slice_starts_with(text, slice_of_string("READONLY not applied")))
+		status = STATUS_READ_ONLY;
 	if (is_node && slice_starts_with(text, slice_of_string("MOVED ")))
 		status = STATUS_MOVED;
 	return error_set(err, status, "%s%.*s",

@@ -49,6 +49,10 @@
 /* A write reports an expired key, or a gap in the reports: change.h. */
 #define CHANGE_EXPIRED_KEY "expired"
 #define CHANGE_EXPIRY_GAP_KEY "expiry:gap"
+/* The keys that are read-only during migrations: fence.h. */
+#define FENCES_KEY "fences"
+/* A client has written behind an open fence, by its scope: fence.h. */
+#define FENCE_WRITTEN_KEY_PREFIX "fence-written/"
 /* The slots of this shard: common/engine/shard/slot_table.h. */
 #define SLOTS_KEY "slots"
 /* The progress of a move of slots: common/engine/shard/move_state.h. */

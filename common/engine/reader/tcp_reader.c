@@ -209,7 +209,8 @@ reader_time(void *context)
 	const struct key_reader *reader = context;
 
 	return (struct tcp_time){view_reader_now_ms(reader->view),
-	    view_reader_shown_ms(reader->view)};
+	    view_reader_shown_ms(reader->view),
+	    view_reader_resolves_held(reader->view)};
 }
 
 static const struct slot_table *

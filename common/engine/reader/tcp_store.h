@@ -53,6 +53,7 @@ struct tcp_range {
 struct tcp_time {
 	uint64_t now_ms; /* by which reads expire keys and fields */
 	uint64_t shown_ms; /* by which they report the time that remains */
+	bool resolves_held; /* view_reader_resolves_held() */
 };
 
 struct tcp_store {

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "common/base/arithmetic.h"
+#include "common/engine/lsm/view/held_entry.h"
 #include "common/engine/types/chunked_string.h"
 #include "common/engine/types/hash_fields.h"
 #include "common/engine/types/json/type_json.h"
@@ -51,6 +52,7 @@ decode(const struct tcp_entry *entry, struct value_view *out)
 	out->type = value_type_visible(type);
 	out->is_large = false;
 	out->has_deadlines = false;
+	out->has_held_fields = false;
 	out->value = entry->value;
 	out->count = is_whole;
 	out->bytes = is_whole ? entry->value.size : 0;
@@ -78,6 +80,13 @@ decode(const struct tcp_entry *entry, struct value_view *out)
 	return true;
 }
 
+/* Returns by how much the fields' stored deadlines exceed the true ones. */
+static uint64_t
+hold_ms(const struct value_view *view)
+{
+	return view->has_held_fields ? FIELD_HOLD_MS : 0;
+}
+
 /* Metadata that a write has returned is read at the time of that write. */
 static void
 set_time(struct value_view *view, struct tcp_time time)
@@ -85,8 +94,11 @@ set_time(struct value_view *view, struct tcp_time time)
 	uint64_t counted_ms =
 	    view->is_large ? view->buckets.large.deadlines.counted_ms : 0;
 
-	view->buckets.now_ms = counted_ms != 0 ? counted_ms : time.now_ms;
-	view->shown_ms = time.shown_ms;
+	view->has_held_fields = time.resolves_held && counted_ms == 0 &&
+	    held_entry_has_fields(VALUE_HASH, view->value);
+	view->buckets.now_ms =
+	    counted_ms != 0 ? counted_ms : time.now_ms + hold_ms(view);
+	view->shown_ms = time.shown_ms + hold_ms(view);
 }
 
 bool
@@ -563,8 +575,9 @@ value_view_find_expiry(const struct value_view *view, struct slice name,
 	*found = packed_find(&fields, name, &element) &&
 	    hash_field_decode(fields.type, &element, &field) &&
 	    !hash_field_is_expired(&field, view->buckets.now_ms);
-	*out = (struct field_expiry){
-	    field.deadline_ms, ttl_ms(view, field.deadline_ms)};
+	*out =
+	    (struct field_expiry){u64_excess(field.deadline_ms, hold_ms(view)),
+		ttl_ms(view, field.deadline_ms)};
 	return STATUS_OK;
 }
 
@@ -605,8 +618,8 @@ visit_expiring_inline(
 	}
 }
 
-enum status
-value_view_visit_expiring(const struct value_view *view, uint64_t after_ms,
+static enum status
+visit_expiring(const struct value_view *view, uint64_t after_ms,
     tree_visitor *visit, void *context, struct error *err)
 {
 	const struct tree_nodes nodes = nodes_of(view);
@@ -632,6 +645,33 @@ value_view_visit_expiring(const struct value_view *view, uint64_t after_ms,
 		status = tree_visit(&tree, &next, visit, context, err);
 	arena_deinit(&memory);
 	return status;
+}
+
+struct expiry_visit {
+	uint64_t hold_ms;
+	tree_visitor *visit;
+	void *context;
+};
+
+static bool
+visit_true_deadline(void *context, uint64_t rank, const struct element *field)
+{
+	const struct expiry_visit *call = context;
+	uint8_t score[SCORE_BYTES];
+
+	score_store(score, score_load(field->value) - (double)call->hold_ms);
+	return call->visit(call->context, rank,
+	    &(struct element){field->member, slice_of(score, sizeof(score))});
+}
+
+enum status
+value_view_visit_expiring(const struct value_view *view, uint64_t after_ms,
+    tree_visitor *visit, void *context, struct error *err)
+{
+	struct expiry_visit call = {hold_ms(view), visit, context};
+
+	return visit_expiring(
+	    view, after_ms + call.hold_ms, visit_true_deadline, &call, err);
 }
 
 /* Planning writes */

@@ -275,6 +275,19 @@ rights_write(const struct user *user, const struct command *command)
 }
 
 enum access
+rights_fence(const struct user *user, unsigned database, struct slice start,
+    struct slice end)
+{
+	if (!may_run(user, "del"))
+		return ACCESS_NO_COMMAND;
+	if (!user_may_select(user, database))
+		return ACCESS_NO_DATABASE;
+	return user_may_use_range(user, database, start, end, KEY_WRITE)
+	    ? ACCESS_GRANTED
+	    : ACCESS_NO_KEY;
+}
+
+enum access
 rights_restrict_module_write(const struct user *user, struct command *command)
 {
 	if (!may_write_module(user, command))

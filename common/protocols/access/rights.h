@@ -80,6 +80,10 @@ enum access rights_scan(const struct user *user, unsigned database,
 enum access
 rights_write(const struct user *user, const struct command *command);
 
+/* Checks the permission to make those keys read-only, as for deleting them. */
+enum access rights_fence(const struct user *user, unsigned database,
+    struct slice start, struct slice end);
+
 /* Checks the permission to see the requests of all clients, as MONITOR does. */
 enum access rights_trace(const struct user *user);
 

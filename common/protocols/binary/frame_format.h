@@ -111,6 +111,11 @@
 #define FRAME_WITH_MAP 0x01u
 #define FRAME_WITH_EMPTINESS 0x02u
 
+/* The delta of FENCE. Only UPDATE keeps the record of clients' writes. */
+#define FRAME_FENCE_RAISE 1
+#define FRAME_FENCE_UPDATE 2
+#define FRAME_FENCE_REMOVE 3
+
 /* What an error says about the write it answers. */
 #define FRAME_OUTCOME_NOT_APPLIED 0u
 #define FRAME_OUTCOME_APPLIED 1u

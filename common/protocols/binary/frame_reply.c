@@ -22,6 +22,7 @@ static const struct {
     [FRAME_DETAIL_NONE] = {.prefix = ""},
     [FRAME_DETAIL_OVER_QUOTA] = {FRAME_STATUS_NO_SPACE, "over_quota: "},
     [FRAME_DETAIL_TLS_REQUIRED] = {FRAME_STATUS_FORBIDDEN, "tls_required: "},
+    [FRAME_DETAIL_READ_ONLY] = {FRAME_STATUS_FORBIDDEN, "read_only: "},
 };
 
 static void
@@ -335,6 +336,8 @@ take_success(struct slice *payload, struct frame_reply *out)
 	case FRAME_OPCODE_MOVE:
 	case FRAME_OPCODE_SIZES:
 	case FRAME_OPCODE_BACKUP:
+	case FRAME_OPCODE_FENCES:
+	case FRAME_OPCODE_IMPORT_SOURCE:
 		return bytes_take(payload, payload->size, &out->bytes);
 	case FRAME_OPCODE_GET:
 		return take_entry(payload, &out->entry);

@@ -24,6 +24,7 @@ enum frame_detail {
 	FRAME_DETAIL_NONE,
 	FRAME_DETAIL_OVER_QUOTA, /* no_space: a size limit, not the disk */
 	FRAME_DETAIL_TLS_REQUIRED, /* forbidden: the connection lacks TLS */
+	FRAME_DETAIL_READ_ONLY, /* forbidden: the keys are being migrated */
 	FRAME_DETAIL_COUNT,
 };
 

@@ -49,6 +49,8 @@ static const struct shape shapes[256] = {
     [FRAME_OPCODE_MOVE] = {IS_SYSTEM | HAS_SEQUENCE, READ_FLAGS, false},
     [FRAME_OPCODE_SIZES] = {IS_SYSTEM | HAS_ECHO, READ_FLAGS, false},
     [FRAME_OPCODE_BACKUP] = {IS_SYSTEM | HAS_ECHO, READ_FLAGS, false},
+    [FRAME_OPCODE_FENCES] = {IS_SYSTEM, READ_FLAGS, false},
+    [FRAME_OPCODE_IMPORT_SOURCE] = {0, 0, false},
     [FRAME_OPCODE_GET] = {HAS_KEY,
 	FRAME_WITH_DEADLINES | FRAME_WITH_TYPES | READ_FLAGS, false},
     [FRAME_OPCODE_STAT] = {HAS_KEY, READ_FLAGS, false},
@@ -86,6 +88,7 @@ static const struct shape shapes[256] = {
 	true},
     [FRAME_OPCODE_STEP] = {IS_SYSTEM | HAS_SEQUENCE | HAS_DELTA | HAS_VALUE,
 	WRITE_FLAGS, true},
+    [FRAME_OPCODE_FENCE] = {IS_SYSTEM | HAS_DELTA | HAS_VALUE, 0, true},
     [FRAME_OPCODE_BATCH] = {HAS_LIST, 0, true},
 };
 

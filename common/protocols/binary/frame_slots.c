@@ -44,6 +44,9 @@ find_slot(struct frame_slots *slots, const struct frame_request *item)
 	case FRAME_OPCODE_BACKUP:
 	case FRAME_OPCODE_SLOTS:
 	case FRAME_OPCODE_STEP:
+	case FRAME_OPCODE_FENCES:
+	case FRAME_OPCODE_FENCE:
+	case FRAME_OPCODE_IMPORT_SOURCE:
 		return SLOT_NONE;
 	case FRAME_OPCODE_SCAN:
 	case FRAME_OPCODE_EXPORT:

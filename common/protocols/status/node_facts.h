@@ -20,6 +20,7 @@
  *                   "needs_reload" or "keeps_former" (password_state.h)
  *   open_users      the names of users that admit other hosts without a secret
  *                   although a password is configured, as one string
+ *   migration       why some keys are read-only (common/engine/command/fence.h)
  *   writes          how the node takes writes, such as "taken" or "no_quorum"
  *   state           "ready", "degraded", "starting", "stopping" or "unknown"
  */

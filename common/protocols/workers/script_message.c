@@ -24,7 +24,8 @@ enum {
 };
 
 /* In the number of the client. */
-#define CLIENT_ID_BITS UINT32_C(0x0007ffff)
+#define CLIENT_ID_BITS UINT32_C(0x0003ffff)
+#define IS_IMPORT UINT32_C(0x00040000)
 #define IS_NO_TOUCH UINT32_C(0x00080000)
 #define MARK_BITS UINT32_C(0xffc00000)
 #define MARK UINT32_C(0xb1c00000)
@@ -68,12 +69,12 @@ script_request_add(struct buffer *out, const struct script_request *request)
 }
 
 uint32_t
-script_client_number(
-    uint64_t client_id, bool refuses_cross_slot, bool is_no_touch)
+script_client_number(uint64_t client_id, bool refuses_cross_slot,
+    bool is_no_touch, bool is_import)
 {
 	return MARK | ALLOWS_BUILDS |
 	    (refuses_cross_slot ? REFUSES_CROSS_SLOT : 0) |
-	    (is_no_touch ? IS_NO_TOUCH : 0) |
+	    (is_no_touch ? IS_NO_TOUCH : 0) | (is_import ? IS_IMPORT : 0) |
 	    ((uint32_t)client_id & CLIENT_ID_BITS);
 }
 
@@ -93,6 +94,12 @@ bool
 script_request_refuses_cross_slot(const struct script_request *request)
 {
 	return has_client_flag(request, REFUSES_CROSS_SLOT);
+}
+
+bool
+script_request_is_import(const struct script_request *request)
+{
+	return has_client_flag(request, IS_IMPORT);
 }
 
 bool

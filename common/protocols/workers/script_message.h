@@ -66,7 +66,8 @@
  * SCRIPT_BUILD, u32 size, and the request (frontend/redis/bulk/staged_value.h).
  * A frontend allows that by a mark in the upper 12 bits of the client's number:
  * 0xb1c, plus 1 to allow builds, plus 2 to refuse calls that span hash slots.
- * The bit below the mark says that the client has sent CLIENT NO-TOUCH ON.
+ * The bit below the mark says that the client has sent CLIENT NO-TOUCH ON, and
+ * the next one says so of CLIENT IMPORT-SOURCE ON.
  *
  * If a script runs for long, the worker sends BUSY instead, with the script's
  * u32 index, counted from 0. The other scripts must be resent to another
@@ -176,12 +177,13 @@ void
 script_request_add(struct buffer *out, const struct script_request *request);
 
 /* Returns the number of a client, with the mark that allows SCRIPT_BUILD. */
-uint32_t script_client_number(
-    uint64_t client_id, bool refuses_cross_slot, bool is_no_touch);
+uint32_t script_client_number(uint64_t client_id, bool refuses_cross_slot,
+    bool is_no_touch, bool is_import);
 
 bool script_request_allows_builds(const struct script_request *request);
 bool script_request_refuses_cross_slot(const struct script_request *request);
 bool script_request_is_no_touch(const struct script_request *request);
+bool script_request_is_import(const struct script_request *request);
 
 /* Forbids SCRIPT_BUILD in an encoded script, which must then run alone. */
 void script_request_forbid_builds(struct buffer *request);

@@ -283,6 +283,7 @@ collector_start(struct front *front)
 	struct collector *collector = mem_new(sizeof(*collector));
 
 	collector->waiter.on_result = on_result;
+	collector->waiter.passes_fences = true;
 	collector->front = front;
 	collector->work.keys = &collector->job.keys;
 	collector->job.round = (struct executor_job){.name = "janitor",

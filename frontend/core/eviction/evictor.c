@@ -518,6 +518,7 @@ evictor_start(struct front *front)
 	struct evictor *evictor = mem_new(sizeof(*evictor));
 
 	evictor->waiter.on_result = on_result;
+	evictor->waiter.passes_fences = true;
 	evictor->front = front;
 	evictor->started_ms = loop_now_ms(front->loop);
 	evictor->sent_position = front->access_log->end;

@@ -81,6 +81,7 @@ struct write_result;
 struct write_waiter {
 	void (*on_result)(
 	    struct write_waiter *waiter, const struct write_result *result);
+	bool passes_fences; /* an import or a background job: write_fence.h */
 };
 
 /* What a protocol does for a session; a constant table. */

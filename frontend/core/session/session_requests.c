@@ -12,6 +12,7 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/mem.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/reader/write_status.h"
 #include "common/loop/loop.h"
 #include "common/net/stream_hold.h"
@@ -552,6 +553,14 @@ take_in_slice(
 		!session_yields(session, slice));
 }
 
+/* While the requests of an import run, it reads the stored deadlines. */
+static inline void
+show_held(const struct session *session, bool shows)
+{
+	if (UNLIKELY(session->waiter.passes_fences))
+		(void)view_reader_show_held(session->front->reader, shows);
+}
+
 /* The next run of a request that takes several. */
 static void
 run_again(struct session *session)
@@ -559,6 +568,7 @@ run_again(struct session *session)
 	struct front *front = session->front;
 	struct request request = session->request;
 	struct slice input = stream_input(session->stream);
+	bool continues;
 
 	/* This is a new loop iteration, so the reader may be stale. */
 	front->is_fresh = false;
@@ -575,10 +585,13 @@ run_again(struct session *session)
 		request.input = input;
 		CHECK(session->protocol->parse(session, &request));
 	}
+	show_held(session, true);
 	/* A reload may have lowered a limit since the first run. */
-	if (request.class == REQUEST_REFUSED
-		? answered(session, &request, ANSWER_REPLIED)
-		: run_read(session, &request))
+	continues = request.class == REQUEST_REFUSED
+	    ? answered(session, &request, ANSWER_REPLIED)
+	    : run_read(session, &request);
+	show_held(session, false);
+	if (continues)
 		session_resume(session);
 	tally_flush(
 	    &front->tally, session->protocol->metric, session->arrived_ns);
@@ -675,10 +688,12 @@ on_data(struct stream *stream, void *context)
 	front->is_fresh = false;
 	if (UNLIKELY(front->is_sharded))
 		routing_refresh(front);
+	show_held(session, true);
 	if (UNLIKELY(front->passing >= FRONT_PREPARES_FIRST_BATCH))
 		take_unless_frozen(session);
 	else
 		take_requests(session);
+	show_held(session, false);
 	/* A batch returns soon. A script or a blocking command may not. */
 	if (session->writes.count > 0 &&
 	    !session->writes.items[session->writes.first].is_submitted)

@@ -18,6 +18,9 @@ session_is_passable(const struct session *session)
 	    session->stream == NULL || session->state == SESSION_LAST ||
 	    session->is_bridge || !stream_is_passable(session->stream))
 		return false;
+	/* An import reconnects. The successor may not know of its role. */
+	if (session->waiter.passes_fences)
+		return false;
 	return passing != FRONT_PASSES_REST ||
 	    !session_find_progress(session).needs_messages;
 }

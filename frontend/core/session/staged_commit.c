@@ -214,6 +214,7 @@ staged_commit_start(
 	struct staged_commit *commit = mem_new(sizeof(*commit));
 
 	commit->waiter.on_result = on_result;
+	commit->waiter.passes_fences = session->waiter.passes_fences;
 	commit->session = session;
 	commit->reply_number = session_next_reply(session);
 	buffer_append(&commit->bytes, commands.next,

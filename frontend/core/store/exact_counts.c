@@ -196,6 +196,8 @@ scan_database(
 	    STATUS_OK)
 		return false;
 	view_scan_skip_checksums(scan);
+	/* Later changes are counted by their stored deadlines too. */
+	view_scan_backdate(scan, UINT64_MAX, UINT64_MAX);
 	while (!is_end && (stop == NULL || !atomic_load(stop)) &&
 	    view_scan_visit(scan, SCAN_STEPS, on_scanned, count, &is_end,
 		&ignored) == STATUS_OK)

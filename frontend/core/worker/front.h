@@ -219,6 +219,8 @@ struct front {
 	struct backlog_page *backlogs;
 	struct write_client *write_client;
 	struct write_status *write_status;
+	uint64_t
+	    noted_fences; /* for write_fence.c: a bit for each, per batch */
 	/* Of what clients write: commits.h. NULL: nobody follows it. */
 	void (*on_commit)(void *context, struct batch_cursor commands,
 	    struct session *writer);

@@ -183,6 +183,7 @@ tally_reason(enum status status)
 	case STATUS_VERSION:
 	case STATUS_MOVED:
 	case STATUS_CROSS_SLOT:
+	case STATUS_READ_ONLY:
 		return METRIC_REASON_INVALID;
 	case STATUS_BUSY:
 	case STATUS_LIMITED:

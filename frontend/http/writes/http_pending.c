@@ -88,11 +88,13 @@ http_result_problem(
 		status = 400;
 	else if (!is_unknown && result->status == STATUS_NO_SPACE)
 		status = 507;
+	else if (!is_unknown && result->status == STATUS_READ_ONLY)
+		status = 409;
 	http_problem_set(problem, status, "%s", result->reason);
 	problem->outcome =
 	    is_unknown ? HTTP_OUTCOME_UNKNOWN : HTTP_OUTCOME_NOT_APPLIED;
-	/* Only this status can have either outcome. */
-	if (status == 503)
+	/* Only 503 can have either outcome. */
+	if (status == 503 || status == 409)
 		http_problem_add(problem,
 		    is_unknown ? "; the write may or may not have been applied"
 			       : "; the write was not applied");

@@ -14,6 +14,7 @@
 #include "common/loop/loop.h"
 #include "common/net/stream_shared.h"
 #include "common/protocols/access/command_set.h"
+#include "frontend/core/session/write_fence.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/session.h"
@@ -426,6 +427,7 @@ resp_run_reset(struct resp_call *call)
 		struct resp *resp = resp_of(call);
 
 		resp->is_kept = false;
+		write_fence_set_import(resp->session, false);
 		monitor_end(resp);
 		resp_messages_end(resp);
 		tracker_end(resp);

@@ -10,6 +10,7 @@
 #include "frontend/core/front_handover.h"
 #include "frontend/core/front_pause.h"
 #include "frontend/core/session/session_settling.h"
+#include "frontend/core/session/write_fence.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/commands/transactions/resp_transaction.h"
 #include "frontend/redis/commands/scripts/script_header.h"
@@ -253,4 +254,15 @@ enum answer
 resp_run_client_cross_slot(struct resp_call *call)
 {
 	return take_switch(call, &call->session->allows_cross_slot);
+}
+
+enum answer
+resp_run_client_import_source(struct resp_call *call)
+{
+	struct session *session = resp_of(call)->session;
+	bool is_import = session->waiter.passes_fences;
+	enum answer answer = take_switch(call, &is_import);
+
+	write_fence_set_import(session, is_import);
+	return answer;
 }

@@ -3,6 +3,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "common/engine/command/fence.h"
 #include "common/loop/loop.h"
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/os/clock.h"
@@ -224,6 +225,26 @@ write_replicas(
 	buffer_deinit(&lines);
 }
 
+/* A partial fence's keys are left out, since not every user may see them. */
+static void
+write_migrations(struct telling *telling)
+{
+	struct front *front = resp_of(telling->call)->tcp->front;
+	const struct fence_set *fences;
+	struct error ignored;
+
+	(void)!front_refresh(front, &ignored);
+	fences = view_reader_fences(front->reader);
+	FOR_EACH_FENCE(fence, fences)
+	buffer_printf(&telling->text,
+	    "migration%td:state=%s,first_db=%u,last_db=%u,keys=%s\r\n",
+	    fence - fences->fences,
+	    fence_state(fence, view_reader_now_ms(front->reader)),
+	    fence->first_database, fence->last_database,
+	    fence->keys.start.size + fence->keys.end.size > 0 ? "range"
+							      : "all");
+}
+
 static void
 write_replication(struct telling *telling)
 {
@@ -249,6 +270,7 @@ write_replication(struct telling *telling)
 	    "repl_backlog_active:0\r\n",
 	    telling->call->server->store_id,
 	    view_reader_sequence(front->reader));
+	write_migrations(telling);
 }
 
 static void

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 
 #include "common/codec/json_field.h"
+#include "common/engine/command/fence.h"
+#include "common/engine/lsm/view/view_reader.h"
 #include "common/ipc/server_status.h"
 #include "common/metrics/exposition.h"
 #include "common/os/clock.h"
@@ -152,6 +154,20 @@ hide_indexes(struct resp_call *call, const struct user *user, json_t *facts)
 }
 
 static void
+add_migration(struct front *front, json_t *facts)
+{
+	const struct fence_set *fences;
+	struct error ignored;
+
+	(void)!front_refresh(front, &ignored);
+	fences = view_reader_fences(front->reader);
+	FOR_EACH_FENCE(fence, fences)
+	if (!fence_is_open(fence, view_reader_now_ms(front->reader)))
+		json_object_set_new(
+		    facts, "migration", json_string(fence_refusal(fence)));
+}
+
+static void
 complete_facts(struct resp_call *call, const struct user *user, json_t *facts)
 {
 	const char *runtime_directory =
@@ -160,6 +176,7 @@ complete_facts(struct resp_call *call, const struct user *user, json_t *facts)
 
 	add_server(facts, runtime_directory);
 	add_crash_loop(facts, runtime_directory, reads_all);
+	add_migration(resp_of(call)->tcp->front, facts);
 	if (json_object_get(facts, "server") != NULL) {
 		node_facts_add_files(facts);
 		node_facts_add_indexes(facts);

@@ -21,6 +21,7 @@
 #include "frontend/core/session/session_settling.h"
 #include "frontend/core/session/session_stop.h"
 #include "frontend/core/session/trace.h"
+#include "frontend/core/session/write_fence.h"
 #include "frontend/core/session/write_quota.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/blocking/pop_size.h"
@@ -625,6 +626,22 @@ may_look(struct waiter *waiter)
 	return verdict;
 }
 
+/* Answers a client that would wait for elements which it may not take. */
+static bool
+is_fenced(struct waiter *waiter)
+{
+	struct error err;
+
+	for (uint32_t i = 0; i < waiter->command_count; i++)
+		if (write_fence_check(waiter->waiters->front,
+			&waiter->commands[i], &err) != STATUS_OK) {
+			resp_pending_fail(&err, false, &waiter->reply);
+			waiter_answer(waiter);
+			return true;
+		}
+	return false;
+}
+
 /*
  * Handles a newly blocked client. Without a quorum it just waits like the rest.
  */
@@ -634,7 +651,7 @@ arrive(struct waiter *waiter)
 	enum read_verdict verdict = may_look(waiter);
 
 	waiter->is_early = verdict == READ_WAITS;
-	if (waiter->is_early)
+	if (waiter->is_early || (verdict == READ_GOES && is_fenced(waiter)))
 		return;
 	/*
 	 * A short timeout starts only now, or a lagging follower would answer

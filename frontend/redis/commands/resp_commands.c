@@ -394,6 +394,8 @@ code_word(enum status status)
 		return "TRYAGAIN";
 	case STATUS_NO_SPACE:
 		return "MISCONF";
+	case STATUS_READ_ONLY:
+		return "READONLY";
 	default:
 		return "ERR";
 	}

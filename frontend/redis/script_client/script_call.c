@@ -84,7 +84,8 @@ script_call_new(struct script_call_pool *pool, struct resp *resp,
 	}
 	/* The cluster port checks only the keys that a script declares. */
 	request.client = script_client_number(resp->client.id,
-	    resp->call.server->refuses_cross_slot, resp->client.is_no_touch);
+	    resp->call.server->refuses_cross_slot, resp->client.is_no_touch,
+	    resp->session->waiter.passes_fences);
 	request.reports_calls = UNLIKELY(front->trace != NULL) &&
 	    !script->is_command && trace_shows_calls(front->trace);
 	script_request_add(&call->request, &request);

@@ -922,9 +922,11 @@ submit_call(struct resp *resp, struct script_request *request,
 	    resp, request->only_loads || write_intent_exists(&resp->call));
 	/*
 	 * An extended request may load or flush the worker's scripts, and a
-	 * leader would commit without the system writes.
+	 * leader would commit without the system writes. An import reads other
+	 * deadlines than the clients do.
 	 */
-	call->runs_alone = request->is_extended || system_writes != NULL;
+	call->runs_alone = request->is_extended || system_writes != NULL ||
+	    resp->session->waiter.passes_fences;
 	enqueue(resp->tcp->scripts, call);
 	*resp->call.pending = (struct resp_pending){.form = PENDING_SCRIPT};
 	return ANSWER_SUBMITTED;

@@ -182,7 +182,7 @@ separate(struct script_set *set, const struct write_result *result)
 	    script_admission_may_retry(call, cause) || cause == STATUS_MOVED;
 	bool is_refused = result->outcome == WRITE_EVALUATED
 	    ? result->group.result != GROUP_APPLIED
-	    : cause == STATUS_CORRUPT || is_new;
+	    : cause == STATUS_CORRUPT || cause == STATUS_READ_ONLY || is_new;
 	bool may_retry = is_new && !call->runs_alone;
 
 	if (!is_refused || (TAILQ_NEXT(call, link) == NULL && !may_retry))
@@ -405,6 +405,9 @@ submit_commands(
 		return STATUS_OK;
 	}
 	set->commits->due++;
+	/* The script of an import is alone in its set. */
+	set->waiter.passes_fences =
+	    TAILQ_FIRST(&set->calls)->resp->session->waiter.passes_fences;
 	(void)commits_send(
 	    front, &set->waiter, NULL, draft.batch, &draft.begun);
 	return STATUS_OK;

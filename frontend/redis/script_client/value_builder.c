@@ -399,8 +399,13 @@ continue_build(void *context)
 		loop_timer_start(builder->timer, RETRY_MS);
 		return;
 	}
-	if (status == STATUS_OK)
+	if (status == STATUS_OK) {
+		bool was_shown = view_reader_show_held(front->reader,
+		    builder->call->resp->session->waiter.passes_fences);
+
 		status = read_step_or_wait(builder, &err);
+		(void)view_reader_show_held(front->reader, was_shown);
+	}
 	builder->step_count += status == STATUS_OK;
 	if (status == STATUS_OK && buffer_size(&builder->step.mutations) > 0)
 		send_group(builder);

@@ -230,7 +230,8 @@ create_commit(struct resp *resp, const struct catalog_change *change,
 	struct catalog_commit *commit = mem_new(sizeof(*commit));
 	struct slice *words;
 
-	*commit = (struct catalog_commit){.waiter.on_result = on_result,
+	*commit = (struct catalog_commit){
+	    .waiter = {on_result, resp->session->waiter.passes_fences},
 	    .resp = resp,
 	    .reply_number = session_next_reply(resp->session),
 	    .change = *change,

@@ -265,7 +265,8 @@ document_delete_start(const struct document_delete_options *options)
 	struct document_delete *deletion = mem_new(sizeof(*deletion));
 	struct front *front = options->session->front;
 
-	*deletion = (struct document_delete){.waiter.on_result = on_result,
+	*deletion = (struct document_delete){
+	    .waiter = {on_result, options->session->waiter.passes_fences},
 	    .options = *options,
 	    .sequence = view_reader_sequence(front->reader),
 	    .timer = loop_timer_create(front->loop, on_timer, deletion),

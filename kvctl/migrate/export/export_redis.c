@@ -10,6 +10,8 @@
 
 #include "common/client/failover.h"
 #include "common/client/moment.h"
+#include "common/codec/decimal.h"
+#include "common/engine/command/features.h"
 #include "kvctl/cli/amount_text.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/connect/node_client.h"
@@ -54,10 +56,8 @@ on_refused(
 static void
 on_index_refused(const struct listed_index *index, const struct error *err)
 {
-	progress_clear();
-	import_print("%sthe search index %.*s of database %u is not exported: "
-		     "%s",
-	    err->code == STATUS_CONFLICT ? "" : "note: ",
+	kvctl_shortfall("the search index %.*s of database %u is not exported "
+			"(--skip MODULE exports none): %s",
 	    TEXT_SHOWN(index->name, ERROR_TEXT_BYTES_MAX), index->database,
 	    err->text);
 }
@@ -73,9 +73,9 @@ show(struct export_run *run)
 	    !run->kvctl->is_json)
 		import_print("the target has all keys; following changes");
 	if (now.lacks_libraries && !run->figures.lacks_libraries)
-		export_note_hidden_libraries();
+		export_report_hidden_libraries(run->kvctl);
 	if (now.lacks_indexes && !run->figures.lacks_indexes)
-		export_note_hidden_indexes();
+		export_report_hidden_indexes();
 	run->figures = now;
 	if (moment_ms() - run->shown_ms < SHOW_MS)
 		return;
@@ -160,6 +160,21 @@ finish(struct export_run *run)
 		  figures.refused);
 }
 
+/* An unreachable Redis is reported by the export. */
+static bool
+is_closed(const struct redis_address *address)
+{
+	struct redis_source source = {.address = address};
+	struct source_facts facts;
+	struct error ignored;
+	bool is_closed =
+	    redis_source_survey(&source, &facts, &ignored) == STATUS_OK &&
+	    facts.refuses_writes;
+
+	redis_source_deinit(&source);
+	return is_closed;
+}
+
 /*
  * Whether the Redis refused writes since its clients were led to the node, and
  * takes them again.
@@ -228,6 +243,15 @@ take_options(const struct kvctl *kvctl, const struct redis_address *address,
 		return error_set(err, STATUS_INVALID,
 		    "--start, --end and --continue are for files; an export to "
 		    "a Redis always resumes where the last one stopped");
+	if (arguments_has(arguments, OPTION_FROM_NOW) &&
+	    arguments_has(arguments, OPTION_REPLACE))
+		return error_set(err, STATUS_INVALID,
+		    "--from-now and --replace exclude each other");
+	if (!arguments_has(arguments, OPTION_SWITCH) &&
+	    (arguments_has(arguments, OPTION_EXEC) ||
+		arguments_has(arguments, OPTION_YES)))
+		return error_set(
+		    err, STATUS_INVALID, "--exec and --yes need --switch");
 	if (arguments_has(arguments, OPTION_SKIP) &&
 	    strcasecmp(arguments->options[OPTION_SKIP], "MODULE") != 0)
 		return error_set(err, STATUS_INVALID,
@@ -255,18 +279,32 @@ take_options(const struct kvctl *kvctl, const struct redis_address *address,
 }
 
 void
-export_note_hidden_libraries(void)
+export_report_hidden_libraries(const struct kvctl *kvctl)
 {
-	import_print(
-	    "note: function libraries are not exported, because the node "
-	    "refuses FUNCTION LIST to this user");
+	const struct frame_request request = {.opcode = FRAME_OPCODE_INFO};
+	struct frame_reply reply;
+	struct error ignored;
+	int64_t features;
+
+	/* A store that has never had a library lacks this feature. */
+	if (failover_call(node_client_nodes(kvctl), &request, &reply,
+		&ignored) == STATUS_OK &&
+	    decimal_parse(
+		frame_reply_info(&reply, "format_features"), &features) &&
+	    (features & FEATURE_FUNCTIONS) == 0)
+		return;
+	kvctl_shortfall(
+	    "function libraries are not exported, because the node "
+	    "refuses FUNCTION LIST to this user; grant that, or use "
+	    "--prefix or, for a file, --skip FUNCTION");
 }
 
 void
-export_note_hidden_indexes(void)
+export_report_hidden_indexes(void)
 {
-	import_print("note: search indexes and their aliases are not exported, "
-		     "because only an administrator may read them");
+	kvctl_shortfall("search indexes and their aliases are not exported, "
+			"because only an administrator may read them; --skip "
+			"MODULE accepts that");
 }
 
 void
@@ -274,8 +312,8 @@ export_note_skipped_indexes(const struct kvctl *kvctl, int database)
 {
 	if (!import_takes_indexes(kvctl) &&
 	    stored_indexes_may_exist(*kvctl->node, database))
-		import_print("note: search indexes and their aliases are not "
-			     "exported, because of the key range or --skip");
+		kvctl_note("search indexes and their aliases are not "
+			   "exported, because of the key range or --skip");
 }
 
 enum exit_code
@@ -310,6 +348,8 @@ export_redis_run(const struct kvctl *kvctl)
 		/* It outlives a restore, and tracks the history by itself. */
 		node_client_nodes(kvctl)->is_bound = false;
 		options.nodes = node_client_nodes(kvctl);
+		options.is_closed = is_closed(&address);
+		run.options = &options;
 		run.export = redis_export_create(&options);
 		code = work(&run);
 		redis_export_close(run.export);

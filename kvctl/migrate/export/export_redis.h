@@ -22,6 +22,7 @@ enum exit_code export_redis_run(const struct kvctl *kvctl);
 struct export_run {
 	const struct kvctl *kvctl;
 	const struct redis_address *address;
+	const struct redis_export_options *options;
 	struct redis_export *export;
 	bool follows;
 	uint64_t started_ms;
@@ -42,9 +43,9 @@ enum status export_run_step(
 enum exit_code export_switch(struct export_run *run);
 
 /* Says that the export has no function libraries, for lack of rights. */
-void export_note_hidden_libraries(void);
+void export_report_hidden_libraries(const struct kvctl *kvctl);
 
-void export_note_hidden_indexes(void);
+void export_report_hidden_indexes(void);
 
 /*
  * Prints a note if the options leave out the search indexes that the database,

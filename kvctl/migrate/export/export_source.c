@@ -99,7 +99,7 @@ copy_indexes(const struct export_source *source, struct error *err)
 		node_link_deinit(&node);
 	}
 	if (is_hidden)
-		export_note_hidden_indexes();
+		export_report_hidden_indexes();
 	export_writer_add_indexes(source->writer, &indexes);
 	index_list_deinit(&indexes);
 	return status;
@@ -250,7 +250,7 @@ run_attempt(struct attempt *attempt, struct error *err)
 	if (attempt->has_indexes && copy_indexes(source, err) != STATUS_OK)
 		return err->code;
 	if (attempt->libraries.is_hidden)
-		export_note_hidden_libraries();
+		export_report_hidden_libraries(&shards[0].kvctl);
 	for (size_t i = count_remaining(source); i-- > 0;) {
 		attempt->shard = &shards[i];
 		if (read_shard(attempt, err) != STATUS_OK)

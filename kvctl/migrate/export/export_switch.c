@@ -1,12 +1,17 @@
 /*
- * The cutover back to a Redis. Writes at the node are paused until the Redis
- * has caught up; then clients are redirected, and the export ends.
+ * The cutover back to a Redis. Writes at the node are paused and fenced until
+ * the Redis has caught up; then clients are redirected, and the export ends.
+ * The fence stays, so that a forgotten client loses no write.
  */
 #include <inttypes.h>
 
+#include "common/base/limits.h"
 #include "common/base/mem.h"
 #include "common/client/failover.h"
 #include "common/client/moment.h"
+#include "common/os/sleep.h"
+#include "common/protocols/binary/frame_format.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/migrate/export/export_redis.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/cli/switch_answer.h"
@@ -14,6 +19,7 @@
 #include "common/client/redis/redis_client.h"
 #include "kvctl/migrate/source/redis_source.h"
 #include "kvctl/migrate/source/write_gate.h"
+#include "kvctl/migrate/target/node_fence.h"
 
 /* Time limit for the final catch-up; then clients resume, and it is retried. */
 #define REST_MS 5000
@@ -24,6 +30,7 @@
  */
 #define BEHIND_MS 500
 #define CALM_MS 10000
+#define ANSWER_POLL_MS 20
 
 struct node_gate {
 	struct client_options options;
@@ -35,6 +42,10 @@ struct switching {
 	struct export_run *run;
 	struct node_gate *nodes; /* one for each endpoint */
 	size_t count;
+	struct node_link link;
+	struct buffer keys_end;
+	struct fence fence;
+	bool is_fenced; /* or it may be */
 };
 
 /* Returns the sequence of the last write that any node has acknowledged. */
@@ -62,6 +73,41 @@ hold(struct switching *switching, struct error *err)
 	return STATUS_OK;
 }
 
+/* The fence of an import would be replaced, and its deadlines would show. */
+static enum status
+check_no_import(struct switching *switching, struct error *err)
+{
+	struct buffer list = {0};
+	enum status status = node_fence_list(&switching->link, &list, err);
+	struct slice rest = buffer_slice(&list);
+	struct fence other;
+
+	while (fence_decode(&rest, &other))
+		if (other.kind == FENCE_IMPORT &&
+		    fence_overlaps(&other, &switching->fence))
+			status = error_set(err, STATUS_INVALID,
+			    "the node is still importing these keys; end that "
+			    "with its cutover, or with %s",
+			    ADVICE("import --finish"));
+	buffer_deinit(&list);
+	return status;
+}
+
+/* The pause makes Redis clients wait. The fence also covers all others. */
+static enum status
+set_fence(struct switching *switching, bool is_fenced, struct error *err)
+{
+	enum status status;
+
+	if (switching->is_fenced == is_fenced)
+		return STATUS_OK;
+	status = node_fence_change(&switching->link,
+	    is_fenced ? FRAME_FENCE_RAISE : FRAME_FENCE_REMOVE,
+	    &switching->fence, err);
+	switching->is_fenced = is_fenced || status != STATUS_OK;
+	return status;
+}
+
 static void
 release(struct switching *switching)
 {
@@ -74,6 +120,19 @@ release(struct switching *switching)
 			    "cannot resume writes on the node now; they "
 			    "resume automatically within %d ms: %s",
 			    WRITE_GATE_HOLD_MS, err.text);
+}
+
+static void
+reopen(struct switching *switching)
+{
+	struct error err;
+
+	if (set_fence(switching, false, &err) != STATUS_OK &&
+	    failover_is_passing(err.code))
+		kvctl_warn(
+		    "the node may still refuse writes (%s); %s ends that",
+		    err.text, ADVICE("import --finish"));
+	release(switching);
 }
 
 /* Continues the export while writes are paused. */
@@ -151,9 +210,11 @@ stand_still(struct switching *switching, struct error *err)
 			    moment_ms() < calm_ms)));
 		status = hold(switching, err);
 		if (status == STATUS_OK)
+			status = set_fence(switching, true, err);
+		if (status == STATUS_OK)
 			status = take_rest(switching, err);
 		if (status != STATUS_OK)
-			release(switching);
+			reopen(switching);
 	}
 	return status;
 }
@@ -170,8 +231,8 @@ await_clients(struct switching *switching, struct error *err)
 		return err->code;
 	/* A full cache always evicts, and must still be able to go back. */
 	if (evicted > 0)
-		import_print("warning: the Redis has evicted %" PRIu64
-			     " keys during the export (maxmemory)",
+		kvctl_shortfall("the Redis has evicted %" PRIu64
+				" keys during the export (maxmemory)",
 		    evicted);
 	import_print(
 	    "now: the Redis has everything, and writes at the node are paused");
@@ -180,21 +241,58 @@ await_clients(struct switching *switching, struct error *err)
 		import_print(
 		    "point your clients to the Redis, then type go, or back to "
 		    "cancel");
-	do {
-		if (step(switching, err) != STATUS_OK ||
-		    switch_question_look(&question, false, err) != STATUS_OK)
-			return err->code;
-	} while (!question.is_answered);
-	return STATUS_OK;
+	/* Nothing more is sent, because clients may write to the Redis now. */
+	while (switch_question_look(&question, kvctl_is_interrupted(), err) ==
+	    STATUS_OK) {
+		if (question.is_answered)
+			return STATUS_OK;
+		/* If the pause ends, the fence refuses the waiting writes. */
+		(void)hold(switching, err);
+		sleep_ms(ANSWER_POLL_MS);
+	}
+	return err->code;
+}
+
+static void
+describe_fence(struct switching *switching)
+{
+	const struct redis_export_options *options = switching->run->options;
+	bool is_all = options->database < 0;
+
+	buffer_append_prefix_end(&switching->keys_end, options->prefix);
+	switching->fence = (struct fence){.kind = FENCE_EXPORT,
+	    .flags = is_all && options->prefix.size == 0
+		? FENCE_COVERS_LIBRARIES
+		: 0,
+	    .first_database = is_all ? 0 : (uint8_t)options->database,
+	    .last_database = is_all ? DATABASE_MAX : (uint8_t)options->database,
+	    .keys = {options->prefix, buffer_slice(&switching->keys_end)}};
+}
+
+static void
+finish(struct switching *switching)
+{
+	uint64_t waited_ms = moment_ms() - switching->nodes->gate.closed_ms;
+	struct error err;
+
+	release(switching);
+	if (redis_export_forget(switching->run->export, &err) != STATUS_OK)
+		kvctl_note("the key " EXPORT_KEY " remains in the Redis: %s",
+		    err.text);
+	import_print(
+	    "switched: writes waited for %" PRIu64
+	    " ms, and the node refuses them from now on; %s undoes that",
+	    waited_ms, ADVICE("import --finish"));
 }
 
 enum exit_code
 export_switch(struct export_run *run)
 {
 	const struct failover *nodes = node_client_nodes(run->kvctl);
-	struct switching switching = {run,
-	    mem_new_array(nodes->endpoint_count, sizeof(*switching.nodes)),
-	    nodes->endpoint_count};
+	struct switching switching = {.run = run,
+	    .nodes =
+		mem_new_array(nodes->endpoint_count, sizeof(*switching.nodes)),
+	    .count = nodes->endpoint_count};
 	struct error err;
 	enum status status;
 
@@ -205,22 +303,20 @@ export_switch(struct export_run *run)
 		    {.node = &node->options}, {.source = &node->source}};
 		node->options.endpoint = nodes->endpoints[i];
 	}
+	failover_init_like(&switching.link.nodes, nodes);
+	describe_fence(&switching);
 	kvctl_catch_signals();
-	status = stand_still(&switching, &err);
+	status = check_no_import(&switching, &err);
+	if (status == STATUS_OK)
+		status = stand_still(&switching, &err);
 	if (status == STATUS_OK)
 		status = await_clients(&switching, &err);
 	if (status == STATUS_OK)
-		status = take_rest(&switching, &err);
-	if (status == STATUS_OK)
-		status = redis_export_forget(run->export, &err);
-	if (status == STATUS_OK)
-		import_print(
-		    "switched: writes waited for %" PRIu64
-		    " ms. Stop the node: later writes to it do not reach the "
-		    "Redis",
-		    moment_ms() - switching.nodes->gate.closed_ms);
+		finish(&switching);
 	else
-		release(&switching);
+		reopen(&switching);
+	node_link_deinit(&switching.link);
+	buffer_deinit(&switching.keys_end);
 	for (size_t i = 0; i < switching.count; i++)
 		redis_source_deinit(&switching.nodes[i].source);
 	mem_free(switching.nodes);

@@ -177,19 +177,15 @@ print_summary(const struct export *export)
 	    size, export->path, progress_seconds(progress));
 }
 
-/* A name that stands for another form is not followed. */
-static void
-note_form(const char *path)
+static bool
+names_other_format(const char *path)
 {
 	static const char *const others[] = {".csv", ".tsv", ".gz", ".zst"};
-	const char *ending = strrchr(path, '.');
 
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-		if (ending != NULL && strcmp(ending, others[i]) == 0)
-			import_print(
-			    "note: %s contains uncompressed JSON lines, "
-			    "regardless of its name",
-			    path);
+		if (path_ends_with(path, others[i]))
+			return true;
+	return false;
 }
 
 /* Names what Redis needs in order to load the file. */
@@ -199,21 +195,20 @@ note_requirements(const struct export_writer *writer)
 	const struct export_rdb *rdb = &writer->rdb;
 
 	if (rdb->database >= REDIS_DATABASES)
-		import_print("warning: the file has keys in database %u, so "
-			     "Redis loads it only with 'databases %u' or more",
+		kvctl_warn("the file has keys in database %u, so "
+			   "Redis loads it only with 'databases %u' or more",
 		    rdb->database, rdb->database + 1);
 	if (rdb->version > RDB_VERSION_7_0 && rdb->dialect != RDB_FOR_VALKEY)
-		import_print("note: the file needs Redis %s",
+		kvctl_note("the file needs Redis %s",
 		    rdb->version == RDB_VERSION_7_2
 			? "7.2 or later, for its consumer groups"
 			: "7.4 or later, for the deadlines of hash fields");
 	if (writer->has_indexes)
-		import_print("note: Redis and Valkey ignore the file's search "
-			     "indexes; %s creates them",
+		kvctl_note("Redis and Valkey ignore the file's search "
+			   "indexes; %s creates them",
 		    ADVICE("export redis://HOST"));
 	if (writer->has_documents)
-		import_print(
-		    "note: the file needs the JSON module, for its documents");
+		kvctl_note("the file needs the JSON module, for its documents");
 }
 
 /* Ends an export whose failure was reported with that exit code. */
@@ -236,7 +231,7 @@ finish(struct export *export, enum status status, struct error *err)
 	if (status != STATUS_OK)
 		return abandon(export, kvctl_fail(err));
 	if (export->source.forbidden_count > 0)
-		import_print("note: %u databases are left out: %s",
+		kvctl_shortfall("%u databases are left out: %s",
 		    export->source.forbidden_count,
 		    export->source.forbidden.text);
 	if (export->writer.is_rdb)
@@ -245,8 +240,6 @@ finish(struct export *export, enum status status, struct error *err)
 		print_summary(export);
 		if (export->writer.is_rdb)
 			export_volume_hand_over(export->writer.target.path);
-		else
-			note_form(export->path);
 	}
 	return EXIT_DONE;
 }
@@ -267,9 +260,7 @@ static enum exit_code
 run(struct export *export)
 {
 	const struct kvctl *kvctl = export->kvctl;
-	/* An RDB file cannot be resumed, so --continue starts over. */
-	bool continues = !export->writer.is_rdb &&
-	    arguments_has(kvctl->arguments, OPTION_CONTINUE);
+	bool continues = arguments_has(kvctl->arguments, OPTION_CONTINUE);
 	struct buffer last_line = {0};
 	enum exit_code code = node_client_log_in(kvctl);
 	enum status status;
@@ -301,8 +292,8 @@ run(struct export *export)
 		    ? kvctl_say(EXIT_NO_OUTPUT, "%s", err.text)
 		    : kvctl_refuse(&err);
 	if (export->writer.target.size_bytes > 0)
-		import_print("note: the rest of the export is from a later "
-			     "snapshot than its beginning");
+		kvctl_note("the rest of the export is from a later "
+			   "snapshot than its beginning");
 	export_note_skipped_indexes(&export->shards.shards[0].kvctl,
 	    arguments_has(kvctl->arguments, OPTION_DB) ? kvctl->database : -1);
 	export->writer.progress.started_ms = moment_ms();
@@ -350,8 +341,19 @@ choose_format(struct export *export)
 	if (format != NULL && !export->writer.is_rdb &&
 	    strcmp(format, "json") != 0)
 		return kvctl_misuse(kvctl, "--format takes json or rdb");
+	if (format == NULL && names_other_format(export->path))
+		return kvctl_misuse(kvctl,
+		    "an export has uncompressed JSON lines, which %s does not "
+		    "suggest; choose another name, add --format json, or "
+		    "compress it: kvctl export | gzip",
+		    export->path);
 	if (skip != NULL && !can_skip(slice_of_string(skip)))
 		return kvctl_misuse(kvctl, "--skip takes FUNCTION and MODULE");
+	if (arguments_has(kvctl->arguments, OPTION_CONTINUE) &&
+	    (export->writer.is_rdb || strcmp(export->path, "-") == 0))
+		return kvctl_misuse(kvctl,
+		    "--continue resumes only a FILE of JSON lines; omit it to "
+		    "start over");
 	if (server == NULL)
 		return EXIT_DONE;
 	if (strcmp(server, "redis") == 0)
@@ -374,22 +376,21 @@ kvctl_export(const struct kvctl *kvctl)
 		.shards = &export.shards,
 		.writer = &export.writer,
 		.database = kvctl->database}};
-	static const enum option of_files[] = {
-	    OPTION_FORMAT, OPTION_FOR, OPTION_SHARD, OPTION_COUNT};
+	static const enum option of_files[] = {OPTION_FORMAT, OPTION_FOR,
+	    OPTION_SHARD, OPTION_CONSISTENCY, OPTION_COUNT};
+	static const enum option of_servers[] = {OPTION_FOLLOW, OPTION_FROM_NOW,
+	    OPTION_REPLACE, OPTION_RATE, OPTION_SWITCH, OPTION_EXEC, OPTION_YES,
+	    OPTION_REDIS_PASSWORD_FILE, OPTION_REDIS_AUTHORITY,
+	    OPTION_REDIS_CERTIFICATE, OPTION_REDIS_KEY, OPTION_COUNT};
 	enum exit_code code;
 
 	if (redis_address_is_url(export.path)) {
 		code = kvctl_exclude(kvctl, of_files, "is for a file");
 		return code == EXIT_DONE ? export_redis_run(kvctl) : code;
 	}
-	if (arguments_has(kvctl->arguments, OPTION_FOLLOW) ||
-	    arguments_has(kvctl->arguments, OPTION_FROM_NOW) ||
-	    arguments_has(kvctl->arguments, OPTION_REPLACE) ||
-	    arguments_has(kvctl->arguments, OPTION_RATE) ||
-	    arguments_has(kvctl->arguments, OPTION_SWITCH))
-		return kvctl_misuse(kvctl,
-		    "--follow, --from-now, --replace, --rate and --switch are "
-		    "for redis://HOST");
+	code = kvctl_exclude(kvctl, of_servers, "is for redis://HOST");
+	if (code != EXIT_DONE)
+		return code;
 	/* A stream's consumer groups are converted as a whole. */
 	temporary_files_enable_spill();
 	code = choose_format(&export);

@@ -8,7 +8,7 @@
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
 #include "kvctl/migrate/formats/aof_files.h"
-#include "kvctl/migrate/loader/import_run.h"
+#include "kvctl/cli/kvctl.h"
 
 /* workers/launcher/FORMAT.md describes the volume. */
 #define STORE "kvstore"
@@ -53,22 +53,24 @@ export_volume_hand_over(const char *path)
 	if (is_volume && !store_has(store, STORE_EXPORTED_NAME) &&
 	    store_mark_set(file_system_real(), store, STORE_EXPORTED_NAME,
 		&err) != STATUS_OK)
-		import_print("warning: cannot record the export: %s", err.text);
+		kvctl_shortfall(
+		    "cannot record the export in the volume's store: %s",
+		    err.text);
 	if (is_volume && owner_give(path, NULL, &err) != STATUS_OK)
-		import_print(
-		    "warning: Redis may be unable to read it: %s", err.text);
+		kvctl_shortfall("cannot give the file to the volume's owner, "
+				"so Redis may be unable to read it: %s",
+		    err.text);
 	if (name_list_read(directory, &list, &err) == STATUS_OK)
 		aof = find_aof(directory, &list, name);
 	if (aof != NULL)
-		import_print(
-		    "warning: with 'appendonly yes', Redis loads the old AOF "
+		kvctl_warn(
+		    "with 'appendonly yes', Redis loads the old AOF "
 		    "%s instead of %s; rename it to %s.old, and export to "
 		    "appendonly.aof with --format rdb",
 		    aof, name, aof);
 	else if (is_volume && !path_ends_with(name, ".aof"))
-		import_print(
-		    "note: with 'appendonly yes', Redis ignores %s; in that "
-		    "case export to appendonly.aof with --format rdb",
+		kvctl_note("with 'appendonly yes', Redis ignores %s; in that "
+			   "case export to appendonly.aof with --format rdb",
 		    name);
 	name_list_deinit(&list);
 }

@@ -60,7 +60,7 @@ add_rdb_library(struct export_writer *writer,
 	    TEXT_SHOWN(library->name, KEY_SHOWN_BYTES));
 	if (dialect == RDB_FOR_REDIS)
 		return err->code;
-	import_print("warning: %s", err->text);
+	kvctl_warn("%s", err->text);
 	return STATUS_OK;
 }
 

@@ -20,6 +20,7 @@
 #include "kvctl/migrate/target/deadline_pass.h"
 #include "kvctl/migrate/stream/edited_documents.h"
 #include "kvctl/migrate/target/import_mark.h"
+#include "kvctl/migrate/target/target_fences.h"
 #include "kvctl/migrate/target/target_marks.h"
 #include "common/client/redis/redis_client.h"
 #include "common/client/redis/redis_server.h"
@@ -161,6 +162,20 @@ read_databases(void *out, struct redis_client *client, struct error *err)
 	return redis_server_databases(client, out, err);
 }
 
+static enum status
+find_keys(struct target_set *set, bool *has_keys, struct error *err)
+{
+	FOR_EACH_TARGET(target, set) {
+		struct redis_databases used;
+
+		if (node_link_run(&target->writer.link, read_databases, &used,
+			err) != STATUS_OK)
+			return err->code;
+		*has_keys |= used.last >= 0;
+	}
+	return STATUS_OK;
+}
+
 /* Finds where to resume, or checks that the node is free for the import. */
 static enum status
 begin(struct aof_import *import, struct error *err)
@@ -182,15 +197,13 @@ begin(struct aof_import *import, struct error *err)
 	    target_set_check_shards(set, err) != STATUS_OK)
 		return err->code;
 	if (is_resumable(import, mark.copy))
-		return STATUS_OK;
-	FOR_EACH_TARGET(target, set) {
-		struct redis_databases used;
-
-		if (node_link_run(&target->writer.link, read_databases, &used,
-			err) != STATUS_OK)
-			return err->code;
-		has_keys |= used.last >= 0;
-	}
+		return target_fences_raise(set, false, err);
+	/* A store in use is not fenced. Writes may arrive until it is. */
+	if (find_keys(set, &has_keys, err) != STATUS_OK ||
+	    ((!has_keys || (replaces && !needs_partial)) &&
+		(target_fences_raise(set, false, err) != STATUS_OK ||
+		    find_keys(set, &has_keys, err) != STATUS_OK)))
+		return err->code;
 	if (has_keys && !replaces)
 		return error_set(err, STATUS_INVALID,
 		    "the node has keys, which the commands of the AOF would "
@@ -207,8 +220,10 @@ begin(struct aof_import *import, struct error *err)
 		    ? error_wrap(err,
 			  "the AOF is truncated, so --replace needs --partial")
 		    : err->code;
-	return has_keys ? target_marks_restart(set, &mark, err)
-			: target_marks_write(set, &mark, err);
+	if ((has_keys ? target_marks_restart(set, &mark, err)
+		      : target_marks_write(set, &mark, err)) != STATUS_OK)
+		return err->code;
+	return target_fences_raise(set, true, err);
 }
 
 /* -- The base -- */
@@ -325,7 +340,8 @@ finish(struct aof_import *import, struct error *err)
 	if (target_set_check_shards(set, err) != STATUS_OK ||
 	    import_documents_name(import->edited, &import->doubtful, err) !=
 		STATUS_OK ||
-	    edited_documents_discard(import->edited, err) != STATUS_OK)
+	    edited_documents_discard(import->edited, err) != STATUS_OK ||
+	    target_fences_remove(set, err) != STATUS_OK)
 		return err->code;
 	return target_marks_delete(set, err);
 }
@@ -462,7 +478,9 @@ import_aof(const struct kvctl *kvctl, const char *path)
 	struct aof_import import = {.kvctl = kvctl,
 	    .targets = {.pattern = {.consistency = CONSISTENCY_QUORUM,
 			    .is_patient = true},
-		.scope.database = -1},
+		.scope.database = -1,
+		.passes_fences = true,
+		.owns_libraries = import_takes_libraries(kvctl)},
 	    .progress.started_ms = moment_ms()};
 	enum exit_code code = EXIT_DONE;
 	struct error err;
@@ -481,6 +499,7 @@ import_aof(const struct kvctl *kvctl, const char *path)
 	stream_applier_close(import.applier);
 	edited_documents_close(import.edited);
 	buffer_deinit(&import.bytes);
+	target_fences_withdraw(&import.targets);
 	target_marks_discard_evicted(&import.targets);
 	target_set_deinit(&import.targets);
 	return code;

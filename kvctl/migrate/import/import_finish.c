@@ -6,6 +6,7 @@
 #include "common/base/text.h"
 #include "common/codec/append.h"
 #include "common/os/sleep.h"
+#include "common/protocols/binary/frame_format.h"
 #include "kvctl/cli/advice.h"
 #include "kvctl/migrate/loader/import_documents.h"
 #include "kvctl/migrate/loader/import_run.h"
@@ -13,6 +14,7 @@
 #include "kvctl/migrate/stream/edited_documents.h"
 #include "common/client/redis/redis_client.h"
 #include "common/protocols/binary/frame_reply.h"
+#include "kvctl/migrate/target/node_fence.h"
 
 /* An import that receives writes changes its mark many times within this. */
 #define OBSERVATION_MS 1000
@@ -108,7 +110,7 @@ check_stopped(
 		    buffer_slice(&marks->texts), buffer_slice(&later.texts))))
 		status = error_set(err, STATUS_CONFLICT,
 		    "an import is still writing to this store; end it with %s, "
-		    "or check --endpoint",
+		    "stop it, or check --endpoint",
 		    ADVICE("import URL --switch"));
 	marks_deinit(&later);
 	return status;
@@ -208,12 +210,54 @@ delete_marks(
 	return STATUS_OK;
 }
 
+/* Also those of an export, and of an import that has no mark yet. */
+static enum status
+remove_fences(struct target_set *set, unsigned *count, struct error *err)
+{
+	enum status status = STATUS_OK;
+
+	FOR_EACH_TARGET(target, set) {
+		struct node_link *link = &target->writer.link;
+		struct buffer list = {0};
+		struct fence fence;
+		struct slice rest;
+
+		status = node_fence_list(link, &list, err);
+		rest = buffer_slice(&list);
+		for (; status == STATUS_OK && fence_decode(&rest, &fence);
+		     ++*count)
+			status = node_fence_change(
+			    link, FRAME_FENCE_REMOVE, &fence, err);
+		buffer_deinit(&list);
+		if (status != STATUS_OK)
+			break;
+	}
+	return status;
+}
+
+static enum exit_code
+finish_without_marks(struct target_set *set, const struct marks *marks)
+{
+	unsigned count = 0;
+	struct error err;
+
+	if (check_stopped(set, marks, &err) != STATUS_OK ||
+	    remove_fences(set, &count, &err) != STATUS_OK)
+		return kvctl_fail(&err);
+	if (count == 0)
+		return kvctl_say(
+		    EXIT_REFUSED, "the store has no unfinished import");
+	import_print("the migration has ended, and the store accepts writes");
+	return EXIT_DONE;
+}
+
 /* The marks go last, so that an interrupted run can be repeated. */
 static enum exit_code
 finish_imports(
     const struct kvctl *kvctl, struct target_set *set, struct marks *marks)
 {
 	struct doubtful_documents doubtful = {0};
+	unsigned fence_count = 0;
 	enum exit_code code;
 	struct error err;
 
@@ -221,12 +265,12 @@ finish_imports(
 	    read_marks(set, marks, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	if (buffer_size(&marks->keys) == 0)
-		return kvctl_say(
-		    EXIT_REFUSED, "the store has no unfinished import");
+		return finish_without_marks(set, marks);
 	if (check_stopped(set, marks, &err) != STATUS_OK ||
 	    release_deadlines(set, marks, &err) != STATUS_OK ||
 	    target_set_check_shards(set, &err) != STATUS_OK ||
 	    end_edit_records(set, &doubtful, &err) != STATUS_OK ||
+	    remove_fences(set, &fence_count, &err) != STATUS_OK ||
 	    delete_marks(set, marks, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	import_print("keys expire at their true deadlines again, and the "
@@ -242,8 +286,9 @@ finish_imports(
 enum exit_code
 import_finish_run(const struct kvctl *kvctl)
 {
-	struct target_set set = {
-	    .pattern.consistency = CONSISTENCY_QUORUM, .scope.database = -1};
+	struct target_set set = {.pattern.consistency = CONSISTENCY_QUORUM,
+	    .scope.database = -1,
+	    .passes_fences = true};
 	struct marks marks = {0};
 	enum exit_code code = import_open_targets(kvctl, &set);
 

@@ -153,8 +153,15 @@ take_options(
 static void
 deinit(struct live_group *group)
 {
+	bool has_mark = false;
+
 	progress_clear();
+	FOR_EACH_IMPORT(live, group)
+		has_mark |= live->targets.count > 0 &&
+		    live_import_mark(live).phase != IMPORT_NONE;
 	FOR_EACH_IMPORT(live, group) {
+		if (!has_mark)
+			target_fences_withdraw(&live->targets);
 		replica_link_stop(live->link);
 		live_import_leave_stream(live);
 		spool_close(live->spool);
@@ -205,6 +212,8 @@ open_targets(struct live_import *live)
 	set->scope = live->scope;
 	set->is_other_mark = live_import_is_mark;
 	set->context = live;
+	set->owns_libraries = live_import_owns_libraries(live);
+	set->passes_fences = !import_is_check(live->kvctl);
 	if (!import_is_check(live->kvctl))
 		set->pattern =
 		    (struct node_link){.consistency = CONSISTENCY_QUORUM,
@@ -262,6 +271,27 @@ run_setup(struct live_group *group, enum setup_step step, struct error *err)
 	return STATUS_OK;
 }
 
+/* Writes that precede the fences are found before the snapshot is loaded. */
+static enum status
+raise_fences(struct live_group *group, struct error *err)
+{
+	bool has_writes = false;
+
+	FOR_EACH_IMPORT(live, group)
+		if (target_fences_raise(&live->targets, false, err) !=
+		    STATUS_OK)
+			return err->code;
+	if (target_fences_find_writes(
+		&group->imports->targets, &has_writes, err) != STATUS_OK)
+		return err->code;
+	if (has_writes)
+		kvctl_warn(
+		    "clients may have written to the node, in a cancelled "
+		    "cutover or under release 0.7.0; --compare all finds "
+		    "such keys, and a full resync needs --replace");
+	return STATUS_OK;
+}
+
 /* Checks all sources, and then copies one after the other. */
 static enum exit_code
 begin(struct live_group *group)
@@ -285,7 +315,8 @@ begin(struct live_group *group)
 	}
 	if (live_group_check_layout(group, &err) != STATUS_OK ||
 	    run_setup(group, switches ? SETUP_REQUIRE : SETUP_PREVIEW, &err) !=
-		STATUS_OK)
+		STATUS_OK ||
+	    raise_fences(group, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	FOR_EACH_IMPORT(live, group)
 		if (live_import_begin(live, &err) != STATUS_OK)

@@ -130,10 +130,9 @@ live_documents_step(
 	*has_worked = false;
 	if (!is_readable(documents) && !documents->has_warned) {
 		documents->has_warned = true;
-		import_print(
-		    "warning: %s forbids reading JSON documents, so an "
-		    "ambiguous edit will prevent the cutover; the "
-		    "import needs " DOCUMENT_READER_RIGHTS,
+		kvctl_warn("%s forbids reading JSON documents, so an "
+			   "ambiguous edit will prevent the cutover; the "
+			   "import needs " DOCUMENT_READER_RIGHTS,
 		    live->address.endpoint);
 	}
 	if (!is_readable(documents) ||

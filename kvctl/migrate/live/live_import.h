@@ -24,6 +24,7 @@
 #include "kvctl/migrate/source/redis_source.h"
 #include "kvctl/migrate/spool/spool_reader.h"
 #include "kvctl/migrate/stream/stream_applier.h"
+#include "kvctl/migrate/target/target_fences.h"
 #include "kvctl/migrate/target/target_marks.h"
 #include "kvctl/migrate/source/write_gate.h"
 #include "storaged/backup/pace.h"
@@ -94,6 +95,7 @@ struct live_group {
 	unsigned count;
 	struct doubtful_documents doubtful; /* at the end of the imports */
 	bool extends_pause; /* until all edited documents are read */
+	uint64_t opened_ms; /* when the node last admitted clients; 0: never */
 	uint64_t shown_ms;
 	bool has_finish_hint; /* was printed for this outage of a source */
 };

@@ -8,6 +8,7 @@
 
 #include "common/engine/shard/slot_table.h"
 #include "kvctl/cli/arguments.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/migrate/formats/import_contents.h"
 #include "kvctl/migrate/loader/import_indexes.h"
 #include "kvctl/migrate/loader/import_run.h"
@@ -147,6 +148,24 @@ check_empty_snapshot(
 	    "deletes them");
 }
 
+static enum status
+check_client_writes(struct live_import *live, struct error *err)
+{
+	bool has_writes;
+
+	if (has_replace(live))
+		return STATUS_OK;
+	if (target_fences_find_writes(&live->targets, &has_writes, err) !=
+	    STATUS_OK)
+		return err->code;
+	if (!has_writes)
+		return STATUS_OK;
+	return error_set(err, STATUS_INVALID,
+	    "a full resync would delete what clients may have written to the "
+	    "node; --replace accepts that, and %s keeps the node's keys",
+	    ADVICE("import --finish"));
+}
+
 /* Deletes the keys in the import's scope, and writes the mark of a snapshot. */
 static enum status
 clear_target(struct live_import *live, const struct copy_name *copy,
@@ -156,10 +175,16 @@ clear_target(struct live_import *live, const struct copy_name *copy,
 	    .copy = *copy,
 	    .holds_fields = contents->has_field_deadlines};
 
+	if (check_client_writes(live, err) != STATUS_OK)
+		return err->code;
 	if (live_import_mark(live).copy.id[0] != '\0')
 		import_print("the source started a full resync; discarding "
 			     "the previous copy");
-	return target_marks_restart(&live->targets, &mark, err);
+	if (target_marks_restart(&live->targets, &mark, err) != STATUS_OK)
+		return err->code;
+	/* The masters of a Redis Cluster share the fences. */
+	return target_fences_raise(
+	    &live->targets, live->group->count == 1, err);
 }
 
 /* -- The file -- */

@@ -2,11 +2,11 @@
  * The cutover of a live import. Each step is done for all sources of the group
  * before the next one begins:
  *
- *     pause writes -> apply the rest -> move the clients -> refuse writes
- *     -> apply what arrived meanwhile -> record the decision in the marks
+ *     pause writes -> apply the rest -> open the node -> move the clients
+ *     -> refuse writes -> apply what arrived meanwhile -> record the decision
  *
- * A failure before the first mark is written cancels the cutover, and the
- * sources accept writes again.
+ * A failure before the first mark records it cancels the cutover: the node
+ * refuses writes again, and the sources accept them.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -37,6 +37,13 @@
 #define TRIES_MAX 20
 #define TURN_MS 20
 
+/*
+ * The node admits writes for this long at a time. If kvctl dies, it closes
+ * before the source's pause ends.
+ */
+#define OPEN_MS (WRITE_GATE_HOLD_MS - 2 * OPEN_RENEW_MS)
+#define OPEN_RENEW_MS 1000
+
 bool
 live_import_may_wait(void *context)
 {
@@ -55,7 +62,7 @@ reopen(struct live_import *live)
 	struct error err;
 
 	if (write_gate_open(&live->gate, &err) != STATUS_OK)
-		import_print(
+		kvctl_warn(
 		    "cannot restore the source's settings: %s. If it refuses "
 		    "writes, run %s there",
 		    err.text, live->facts.undo);
@@ -192,6 +199,27 @@ stand_still(struct live_group *group, struct error *err)
 				   : status;
 }
 
+static enum status
+open_node(struct live_group *group, uint64_t ms, struct error *err)
+{
+	group->opened_ms = moment_ms();
+	FOR_EACH_IMPORT(live, group)
+		if (target_fences_open(&live->targets, ms, err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
+/* Keeps the sources paused, and the node open. */
+static enum status
+renew_cutover(struct live_group *group, struct error *err)
+{
+	if (for_all(group, pause_writes, err) != STATUS_OK)
+		return err->code;
+	return moment_ms() < group->opened_ms + OPEN_RENEW_MS
+	    ? STATUS_OK
+	    : open_node(group, OPEN_MS, err);
+}
+
 /*
  * Waits, with the source paused, until clients are redirected to the node.
  * Returns OK if they were.
@@ -202,6 +230,8 @@ await_clients(struct live_group *group, struct error *err)
 	const struct live_import *live = group->imports;
 	struct switch_question question;
 
+	if (renew_cutover(group, err) != STATUS_OK)
+		return err->code;
 	switch_question_ask(&question, live->kvctl);
 	import_print(
 	    "now: the node has everything, and writes at the source %s%s",
@@ -211,7 +241,7 @@ await_clients(struct live_group *group, struct error *err)
 		  "cancel"
 		: "");
 	do {
-		if (for_all(group, pause_writes, err) != STATUS_OK ||
+		if (renew_cutover(group, err) != STATUS_OK ||
 		    live_import_step_all(group, err) != STATUS_OK)
 			return err->code;
 		if (switch_question_look(&question,
@@ -221,7 +251,7 @@ await_clients(struct live_group *group, struct error *err)
 			err) != STATUS_OK)
 			return err->code;
 	} while (!question.is_answered);
-	return STATUS_OK;
+	return open_node(group, FENCE_OPEN_FOREVER, err);
 }
 
 /* -- The decision -- */
@@ -258,9 +288,20 @@ record_decision(struct live_import *live, struct error *err)
 
 /* -- After the decision -- */
 
-/* Restores the deadlines, and removes the mark and the spool. */
 static enum status
-end_import(struct live_import *live, struct error *err)
+restore_deadlines(struct live_import *live, struct error *err)
+{
+	return live_import_pass(live, 0, err);
+}
+
+static enum status
+remove_fences(struct live_import *live, struct error *err)
+{
+	return target_fences_remove(&live->targets, err);
+}
+
+static enum status
+remove_mark_and_spool(struct live_import *live, struct error *err)
 {
 	const struct slice key = slice_of_string(EXPORT_KEY);
 	unsigned database = (unsigned)live->scope.target;
@@ -268,8 +309,6 @@ end_import(struct live_import *live, struct error *err)
 	    target_set_find(&live->targets, database, key);
 	const struct redis_reply *reply;
 
-	if (live_import_pass(live, 0, err) != STATUS_OK)
-		return err->code;
 	/* The position of the way back was replicated from the source, too. */
 	if (live == live->group->imports &&
 	    node_link_request(&owner->writer.link, database,
@@ -278,17 +317,18 @@ end_import(struct live_import *live, struct error *err)
 	if (target_marks_delete(&live->targets, err) != STATUS_OK)
 		return err->code;
 	if (spool_remove(live->spool, err) != STATUS_OK)
-		import_print("%s", err->text);
+		kvctl_warn("%s", err->text);
 	live->spool = NULL;
 	return STATUS_OK;
 }
 
+/* The marks go last, so that an interrupted run can be repeated. */
 static enum status
 end_group(struct live_group *group, struct error *err)
 {
-	/* No mark is removed while another one would resume replication. */
-	if (for_all(group, record_decision, err) != STATUS_OK ||
-	    for_all(group, end_import, err) != STATUS_OK)
+	if (for_all(group, restore_deadlines, err) != STATUS_OK ||
+	    for_all(group, remove_fences, err) != STATUS_OK ||
+	    for_all(group, remove_mark_and_spool, err) != STATUS_OK)
 		return err->code;
 	live_group_remove(group);
 	return STATUS_OK;
@@ -299,7 +339,9 @@ live_import_finish(struct live_group *group)
 {
 	struct error err;
 
-	if (end_group(group, &err) != STATUS_OK)
+	/* No mark is removed while another one would resume replication. */
+	if (for_all(group, record_decision, &err) != STATUS_OK ||
+	    end_group(group, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	import_print("done: keys expire at their true deadlines again, and "
 		     "the import from %s has ended",
@@ -328,7 +370,8 @@ check_source_is_lost(struct live_import *live, struct error *err)
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
 	    "%s is running and still has the data, so --finish would lose its "
-	    "newer writes; use --switch",
+	    "newer writes; use --switch, or omit the URL to abandon the "
+	    "migration",
 	    live->address.endpoint);
 }
 
@@ -363,9 +406,8 @@ live_import_finish_alone(struct live_group *group)
 	if (is_whole)
 		return live_import_finish(group);
 	/* Without a decision, so that a later run does not report success. */
-	if (for_all(group, end_import, &err) != STATUS_OK)
+	if (end_group(group, &err) != STATUS_OK)
 		return kvctl_fail(&err);
-	live_group_remove(group);
 	return kvctl_say(EXIT_REFUSED,
 	    "the import has ended with only a part of the source's keys, "
 	    "because its snapshot is not in %s",
@@ -398,6 +440,10 @@ go_back(struct live_group *group, const struct error *failure)
 	    failure->code == STATUS_OVER_QUOTA;
 	struct error err;
 
+	if (group->opened_ms != 0 && open_node(group, 0, &err) != STATUS_OK)
+		kvctl_warn("the node may accept writes until the import runs "
+			   "again: %s",
+		    err.text);
 	FOR_EACH_IMPORT(live, group) {
 		reopen(live);
 		stops |= live->applier == NULL;
@@ -434,8 +480,8 @@ prepare_way_back(struct live_import *live)
 	if (redis_export_prepare(&options, &err) == STATUS_OK)
 		live->has_export_key = true;
 	else
-		import_print("kvctl export will not be able to resume from "
-			     "the cutover: %s",
+		kvctl_warn("kvctl export will not be able to resume from "
+			   "the cutover: %s",
 		    err.text);
 }
 

@@ -36,7 +36,7 @@ struct command_step {
 };
 
 /* Whole units, which are committed together. */
-struct batch {
+struct writer_batch {
 	struct command_writer *writer;
 	struct command_step *first;
 	struct command_step *end;
@@ -247,7 +247,7 @@ send_step(const struct command_writer *writer, const struct command_step *step,
 }
 
 static unsigned
-first_database(const struct batch *batch)
+first_database(const struct writer_batch *batch)
 {
 	return batch->first < batch->end
 	    ? batch->first->database
@@ -266,7 +266,7 @@ selects(const struct command_step *step, unsigned *database)
 
 /* Sends what follows MULTI. Returns the number of commands after the steps. */
 static unsigned
-send_batch(const struct batch *batch, struct redis_client *client)
+send_batch(const struct writer_batch *batch, struct redis_client *client)
 {
 	const struct command_writer *writer = batch->writer;
 	unsigned own = writer->target->first_database;
@@ -297,7 +297,7 @@ send_batch(const struct batch *batch, struct redis_client *client)
  * After a failure, *reply is NULL unless the node has sent it.
  */
 static enum status
-receive_queued(struct batch *batch, struct redis_client *client,
+receive_queued(struct writer_batch *batch, struct redis_client *client,
     const struct redis_reply **reply, struct error *err)
 {
 	unsigned database = first_database(batch);
@@ -322,7 +322,8 @@ receive_queued(struct batch *batch, struct redis_client *client,
 }
 
 static void
-report_results(const struct batch *batch, const struct redis_reply *results)
+report_results(
+    const struct writer_batch *batch, const struct redis_reply *results)
 {
 	const struct redis_reply *reply = redis_reply_first(results);
 	unsigned database = first_database(batch);
@@ -350,7 +351,7 @@ is_unclear(const struct redis_reply *reply)
 /* The outcome stays PENDING if another client has written the record. */
 static enum status
 run_transaction(
-    struct batch *batch, struct redis_client *client, struct error *err)
+    struct writer_batch *batch, struct redis_client *client, struct error *err)
 {
 	unsigned before =
 	    send_multi(batch->writer, client, first_database(batch));
@@ -389,7 +390,8 @@ run_transaction(
 
 /* Decides by the node's record whether the batch is still to be run. */
 static enum status
-compare_record(struct batch *batch, struct slice found, struct error *err)
+compare_record(
+    struct writer_batch *batch, struct slice found, struct error *err)
 {
 	struct command_writer *writer = batch->writer;
 	bool is_new = slice_equal(found, buffer_slice(&batch->record_text));
@@ -415,7 +417,7 @@ compare_record(struct batch *batch, struct slice found, struct error *err)
 static enum status
 try_batch(void *context, struct redis_client *client, struct error *err)
 {
-	struct batch *batch = context;
+	struct writer_batch *batch = context;
 	struct command_writer *writer = batch->writer;
 	bool has_record = buffer_size(&batch->record_text) > 0;
 	const struct redis_reply *record;
@@ -441,7 +443,7 @@ try_batch(void *context, struct redis_client *client, struct error *err)
 static enum status
 try_alone(void *context, struct redis_client *client, struct error *err)
 {
-	struct batch *batch = context;
+	struct writer_batch *batch = context;
 	const struct redis_reply *reply;
 	enum status status;
 
@@ -467,7 +469,8 @@ try_alone(void *context, struct redis_client *client, struct error *err)
 
 /* Adds to a failure what it means for the commands. */
 static enum status
-conclude(const struct batch *batch, enum status status, struct error *err)
+conclude(
+    const struct writer_batch *batch, enum status status, struct error *err)
 {
 	if (status == STATUS_OK && batch->outcome != BATCH_UNKNOWN)
 		return STATUS_OK;
@@ -485,8 +488,8 @@ conclude(const struct batch *batch, enum status status, struct error *err)
 
 /* Runs the batch, with a record that has these two lines. */
 static enum status
-commit(
-    struct batch *batch, uint64_t done, uint64_t unanswered, struct error *err)
+commit(struct writer_batch *batch, uint64_t done, uint64_t unanswered,
+    struct error *err)
 {
 	struct command_writer *writer = batch->writer;
 	enum status status;
@@ -505,7 +508,7 @@ static enum status
 commit_record(struct command_writer *writer, uint64_t done, uint64_t unanswered,
     struct error *err)
 {
-	struct batch batch = {.writer = writer, .is_repeatable = true};
+	struct writer_batch batch = {.writer = writer, .is_repeatable = true};
 
 	if (writer->key[0] == '\0')
 		return STATUS_OK;
@@ -522,7 +525,7 @@ command_writer_store_record(struct command_writer *writer, struct error *err)
 }
 
 static enum status
-run_batch(struct batch *batch, struct error *err)
+run_batch(struct writer_batch *batch, struct error *err)
 {
 	struct command_writer *writer = batch->writer;
 
@@ -541,7 +544,7 @@ run_batch(struct batch *batch, struct error *err)
 
 /* The record comes first, so that no later run repeats the command. */
 static enum status
-run_alone(struct batch *batch, struct error *err)
+run_alone(struct writer_batch *batch, struct error *err)
 {
 	struct command_writer *writer = batch->writer;
 	uint64_t line = batch->first->line;
@@ -555,7 +558,7 @@ run_alone(struct batch *batch, struct error *err)
 
 /* As in Redis, a command that is not queued discards its whole MULTI. */
 static void
-drop_refused_units(const struct batch *batch)
+drop_refused_units(const struct writer_batch *batch)
 {
 	struct command_step *start = batch->first;
 	bool is_refused = false;
@@ -573,7 +576,7 @@ drop_refused_units(const struct batch *batch)
 
 /* Ends the batch after at most `units_max` units, and returns their number. */
 static size_t
-choose_end(struct batch *batch, size_t units_max)
+choose_end(struct writer_batch *batch, size_t units_max)
 {
 	const struct command_writer *writer = batch->writer;
 	struct command_step *last = writer->steps + writer->whole_count;
@@ -589,7 +592,7 @@ choose_end(struct batch *batch, size_t units_max)
 
 /* A limit of transactions may refuse what runs in smaller ones, or in none. */
 static enum status
-run_some(struct batch *batch, size_t *units_max, struct error *err)
+run_some(struct writer_batch *batch, size_t *units_max, struct error *err)
 {
 	size_t units = choose_end(batch, *units_max);
 	struct command_step *first = batch->first;
@@ -622,7 +625,7 @@ command_writer_flush(struct command_writer *writer, struct error *err)
 
 	CHECK(writer->whole_count == writer->count);
 	for (size_t at = 0; at < writer->count;) {
-		struct batch batch = {
+		struct writer_batch batch = {
 		    .writer = writer, .first = writer->steps + at};
 		enum status status = run_some(&batch, &units_max, err);
 

@@ -3,6 +3,7 @@
 #include "common/base/mem.h"
 #include "common/base/word.h"
 #include "common/engine/command/key_text.h"
+#include "kvctl/cli/kvctl.h"
 #include "kvctl/migrate/stream/json_edit.h"
 #include "common/client/redis/redis_client.h"
 #include "common/client/redis/redis_server.h"
@@ -84,7 +85,6 @@ enum status
 edit_support_probe(
     struct target_set *targets, enum edit_support *out, struct error *err)
 {
-	const struct node_link *link = &targets->targets->writer.link;
 	bool has_hash = check_rights(targets, hash_commands, err) == STATUS_OK;
 
 	if (has_hash && check_scripts(targets, err) == STATUS_OK) {
@@ -95,14 +95,14 @@ edit_support_probe(
 		return err->code;
 	*out = has_hash ? EDIT_SUPPORT_HASH : EDIT_SUPPORT_NONE;
 	if (has_hash)
-		link->report(
-		    "warning: the node refuses the import's script (%s). If "
+		kvctl_warn(
+		    "the node refuses the import's script (%s). If "
 		    "JSON documents cannot be read again, only some ambiguous "
 		    "edits will be named",
 		    err->text);
 	else
-		link->report(
-		    "warning: cannot record JSON edits in " IMPORT_EDITS_PREFIX
+		kvctl_warn(
+		    "cannot record JSON edits in " IMPORT_EDITS_PREFIX
 		    "* (%s), so they are applied as Redis 8 does. Documents of "
 		    "Redis Stack or Valkey may differ; check a live import "
 		    "with --compare all",

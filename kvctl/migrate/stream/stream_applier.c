@@ -10,6 +10,7 @@
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
 #include "common/base/limits.h"
+#include "kvctl/cli/kvctl.h"
 #include "kvctl/migrate/stream/document_reader.h"
 #include "kvctl/migrate/stream/edit_commands.h"
 #include "kvctl/migrate/indexes/index_changes.h"
@@ -425,8 +426,8 @@ add_json_edit(struct stream_applier *applier, struct error *err)
 	    applier->edit_count > SCRIPTED_EDITS_MAX) {
 		output.support = EDIT_SUPPORT_HASH;
 		if (!applier->has_warned)
-			output.targets->targets->writer.link.report(
-			    "warning: a transaction has over %d JSON edits. If "
+			kvctl_warn(
+			    "a transaction has over %d JSON edits. If "
 			    "its documents cannot be read again, only some "
 			    "ambiguous edits will be named",
 			    SCRIPTED_EDITS_MAX);

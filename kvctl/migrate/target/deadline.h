@@ -20,12 +20,7 @@
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/codec/decimal.h"
-
-/* Some 3,000 years. */
-#define DEADLINE_HOLD_MS UINT64_C(100000000000000)
-
-/* About 1,100 years. HPEXPIREAT accepts deadlines below twice this. */
-#define FIELD_HOLD_MS (UINT64_C(1) << 45)
+#include "common/engine/command/fence.h"
 
 /* Every deadline is held. */
 #define DEADLINE_HORIZON_NONE UINT64_MAX

@@ -56,6 +56,25 @@ command_find_keys(const struct slice *words, size_t count)
 }
 
 bool
+command_writes_keys(struct slice name)
+{
+	const unsigned changes =
+	    USE_OW | USE_RM | USE_UPDATE | USE_INSERT | USE_DELETE;
+
+	/* A script writes only through the commands that it calls. */
+	if (command_names_have("EVAL,EVALSHA,FCALL", name))
+		return false;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		if (!slice_is_word(name, rows[i].name))
+			continue;
+		for (size_t k = 0; k < KEY_SPECS_MAX; k++)
+			if ((rows[i].keys[k].uses & changes) != 0)
+				return true;
+	}
+	return false;
+}
+
+bool
 command_has_one_slot(const struct slice *words, size_t count, struct slice *key)
 {
 	struct resp_keys keys = command_find_keys(words, count);

@@ -42,6 +42,9 @@ bool command_names_have(const char *names, struct slice name);
 /* Finds the keys of a command. An unknown command has none. */
 struct resp_keys command_find_keys(const struct slice *words, size_t count);
 
+/* Returns true if a command, or one of its subcommands, may change a key. */
+bool command_writes_keys(struct slice name);
+
 /* Returns false for keys in several slots. Sets *key to the first, if any. */
 bool command_has_one_slot(
     const struct slice *words, size_t count, struct slice *key);

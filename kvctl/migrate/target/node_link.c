@@ -108,6 +108,18 @@ allow_cross_slot(void *context, struct redis_client *client, struct error *err)
 }
 
 static enum status
+pass_fences(struct redis_client *client, struct error *err)
+{
+	redis_client_send_line(client, "CLIENT IMPORT-SOURCE ON");
+	if (redis_server_expect(client, 1, err) == STATUS_OK)
+		return STATUS_OK;
+	return err->code == STATUS_INVALID
+	    ? error_wrap(
+		  err, "this import needs the right +client|import-source")
+	    : err->code;
+}
+
+static enum status
 connect_client(struct node_link *link, struct error *err)
 {
 	const struct frame_request ping = {.opcode = FRAME_OPCODE_PING};
@@ -122,6 +134,8 @@ connect_client(struct node_link *link, struct error *err)
 	if (link->is_patient)
 		options.timeout_ms = PATIENT_REPLY_MS;
 	if (node_link_open(&options, &link->client, err) != STATUS_OK ||
+	    (options.is_import &&
+		pass_fences(link->client, err) != STATUS_OK) ||
 	    (link->shard != 0 && link->is_patient &&
 		allow_cross_slot(NULL, link->client, err) != STATUS_OK))
 		return err->code;

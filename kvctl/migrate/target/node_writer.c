@@ -262,9 +262,12 @@ receive_replies(struct client *client, size_t count, struct error *err)
 	for (; count > 0; count--) {
 		struct error *first = err->code == STATUS_OK ? err : &other;
 
-		if (client_receive(client, &reply, first) != STATUS_OK &&
-		    reply.failure.detail == FRAME_DETAIL_OVER_QUOTA)
+		if (client_receive(client, &reply, first) == STATUS_OK)
+			continue;
+		if (reply.failure.detail == FRAME_DETAIL_OVER_QUOTA)
 			first->code = STATUS_OVER_QUOTA;
+		if (reply.failure.detail == FRAME_DETAIL_READ_ONLY)
+			first->code = STATUS_READ_ONLY;
 	}
 	return err->code;
 }

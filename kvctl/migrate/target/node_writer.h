@@ -13,6 +13,7 @@
  *
  * Failure  OVER_QUOTA: a target database evicts keys, or is full.
  *          MOVED: the shard no longer has a slot.
+ *          READ_ONLY: the key belongs to an unfinished migration.
  */
 #ifndef KVCTL_MIGRATE_TARGET_NODE_WRITER_H
 #define KVCTL_MIGRATE_TARGET_NODE_WRITER_H

@@ -28,6 +28,7 @@ add_target(struct target_set *set, const struct failover *nodes,
 	target.writer.mark_database = (int)target.first_database;
 	if (nodes != NULL)
 		failover_init_like(&target.writer.link.nodes, nodes);
+	target.writer.link.nodes.options.is_import = set->passes_fences;
 	if (target.table != NULL)
 		target.writer.link.shard = target.table->shard;
 	set->targets = array_grow(set->targets, set->count, sizeof(target));

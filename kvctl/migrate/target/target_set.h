@@ -21,12 +21,17 @@ struct import_target {
 	unsigned first_database; /* which has the mark */
 	unsigned last_database;
 	bool takes_libraries; /* true for one target of each shard */
+	/* For target_fences.h: */
+	uint8_t fence_flags;
+	bool is_fence_new; /* this process has created it */
 };
 
 /* Zeroed, except for the fields up to `context`. */
 struct target_set {
 	struct node_link pattern; /* the optional fields of each link */
 	struct import_scope scope;
+	bool passes_fences; /* for an import with marks: target_fences.h */
+	bool owns_libraries; /* a full resync deletes those of the node */
 	/* Recognizes the marks of concurrent imports. May be NULL. */
 	bool (*is_other_mark)(const void *context, struct slice key);
 	const void *context;

@@ -2,8 +2,10 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
 
@@ -30,8 +32,8 @@ append_number(struct buffer *out, uint64_t number)
 void
 export_progress_encode(const struct export_progress *place, struct buffer *out)
 {
-	buffer_printf(out, HEADER "%s %s %s %s",
-	    place->owner[0] != '\0' ? place->owner : "-",
+	/* The owner is set for each transaction. */
+	buffer_printf(out, HEADER "%0*d %s %s %s", EXPORT_OWNER_BYTES, 0,
 	    place->feed[0] != '\0' ? place->feed : "-",
 	    place->store[0] != '\0' ? place->store : "-",
 	    place->deletes ? "all" : "-");
@@ -39,6 +41,37 @@ export_progress_encode(const struct export_progress *place, struct buffer *out)
 	append_number(out, place->again);
 	buffer_printf(out, " %u ", place->database);
 	buffer_append(out, place->key, place->key_size);
+}
+
+void
+export_progress_set_owner(struct buffer *text, struct export_owner owner)
+{
+	char word[EXPORT_OWNER_BYTES + 1];
+
+	CHECK(buffer_size(text) > strlen(HEADER) + EXPORT_OWNER_BYTES);
+	snprintf(word, sizeof(word), "w%05" PRIx32 "%04" PRIx32 "%06" PRIx32,
+	    owner.process & EXPORT_PROCESS_MASK, owner.run & EXPORT_RUN_MASK,
+	    owner.writes & EXPORT_WRITES_MASK);
+	memcpy(text->data + text->start + strlen(HEADER), word,
+	    EXPORT_OWNER_BYTES);
+}
+
+bool
+export_progress_find_owner(struct slice text, struct export_owner *out)
+{
+	char word[EXPORT_OWNER_BYTES + 1];
+	uint64_t number;
+
+	if (!text_take(&text, HEADER "w"))
+		return false;
+	text_copy(word, EXPORT_OWNER_BYTES, text);
+	if (strspn(word, "0123456789abcdef") != EXPORT_OWNER_BYTES - 1)
+		return false;
+	number = strtoull(word, NULL, 16);
+	*out = (struct export_owner){.process = (uint32_t)(number >> 40),
+	    .run = (uint32_t)(number >> 24) & EXPORT_RUN_MASK,
+	    .writes = (uint32_t)number & EXPORT_WRITES_MASK};
+	return true;
 }
 
 static bool
@@ -74,10 +107,11 @@ bool
 export_progress_decode(struct slice text, struct export_progress *place)
 {
 	uint64_t database;
+	char owner[EXPORT_OWNER_BYTES + 1];
 	char deletes[4];
 
 	if (!text_take(&text, HEADER) ||
-	    !take_text(&text, place->owner, sizeof(place->owner) - 1) ||
+	    !take_text(&text, owner, sizeof(owner) - 1) ||
 	    !take_text(&text, place->feed, sizeof(place->feed) - 1) ||
 	    !take_text(&text, place->store, sizeof(place->store) - 1) ||
 	    !take_text(&text, deletes, sizeof(deletes) - 1) ||

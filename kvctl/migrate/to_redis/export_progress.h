@@ -5,6 +5,8 @@
  *
  * Format  "kvctl 1 OWNER FEED STORE DELETES SINCE AGAIN DATABASE KEY" in
  *         the Redis. An absent field is "-", and the key is not escaped.
+ *         OWNER is "w" and the fields of struct export_owner, in 5, 4 and 6
+ *         hexadecimal digits. Release 0.7.0 writes 16 random digits there.
  */
 #ifndef KVCTL_MIGRATE_TO_REDIS_EXPORT_PROGRESS_H
 #define KVCTL_MIGRATE_TO_REDIS_EXPORT_PROGRESS_H
@@ -24,7 +26,6 @@
 #define EXPORT_NOT UINT64_MAX
 
 struct export_progress {
-	char owner[EXPORT_OWNER_BYTES + 1]; /* the process that writes there */
 	/* The cursor after the last change; "": from now on. */
 	char feed[FRAME_PLACE_BYTES_MAX + 1];
 	char store[EXPORT_STORE_BYTES + 1]; /* the id of the node's */
@@ -41,6 +42,24 @@ struct export_progress {
 	uint8_t key[KEY_BYTES_MAX + 1]; /* a scan continues after a key */
 	uint64_t known_ms; /* when no later change was known; not saved */
 };
+
+/* The writer of a position, and the state of the Redis after that write. */
+struct export_owner {
+	uint32_t process; /* random */
+	uint32_t run; /* a hash of the server's run_id */
+	uint32_t writes; /* write_count.h */
+};
+
+/* Only these bits are stored. */
+#define EXPORT_PROCESS_MASK 0xfffffU
+#define EXPORT_RUN_MASK 0xffffU
+#define EXPORT_WRITES_MASK 0xffffffU
+
+/* Replaces the owner in the result of export_progress_encode(). */
+void export_progress_set_owner(struct buffer *text, struct export_owner owner);
+
+/* Returns false if the text is no position, or one of release 0.7.0. */
+bool export_progress_find_owner(struct slice text, struct export_owner *out);
 
 /* Sends only the changes from now on. */
 #define EXPORT_PROGRESS_NOW \

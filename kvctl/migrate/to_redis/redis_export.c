@@ -7,7 +7,6 @@
  */
 #include "kvctl/migrate/to_redis/redis_export.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -86,8 +85,8 @@ redis_export_save(struct redis_export *export, struct error *err)
 	    buffer_size(&export->target.mark) > 0)
 		return redis_target_check(&export->target, err);
 	export_progress_encode(&export->reached, &text);
-	status =
-	    slice_equal(buffer_slice(&text), buffer_slice(&export->target.mark))
+	status = slice_equal(buffer_slice(&text),
+		     buffer_slice(&export->target.position))
 	    ? redis_target_check(&export->target, err)
 	    : redis_target_write_mark(
 		  &export->target, buffer_slice(&text), err);
@@ -98,6 +97,7 @@ redis_export_save(struct redis_export *export, struct error *err)
 enum status
 redis_export_forget(struct redis_export *export, struct error *err)
 {
+	export->target.admits_clients = true;
 	if (redis_export_save(export, err) != STATUS_OK)
 		return err->code;
 	return redis_target_write_mark(&export->target, SLICE_EMPTY, err);
@@ -124,12 +124,26 @@ redis_export_count_evicted(
 static enum status
 load(struct redis_export *export, bool *found, struct error *err)
 {
+	const struct redis_export_options *options = &export->options;
+	struct redis_target *target = &export->target;
 	const struct redis_reply *mark;
+	enum client_writes clients;
 
-	if (redis_target_read_mark(&export->target, &mark, err) != STATUS_OK)
+	if (redis_target_read_mark(target, &mark, &clients, err) != STATUS_OK)
 		return err->code;
 	*found = mark->type == REDIS_REPLY_TEXT &&
-	    (export->options.start != EXPORT_FROM_START || export->has_begun);
+	    (options->start != EXPORT_FROM_START || export->has_begun);
+	/* The server has refused all writes since the position was stored. */
+	if (!target->knows_writes && options->is_closed)
+		clients = CLIENTS_SILENT;
+	if (clients != CLIENTS_SILENT && !export->has_begun &&
+	    options->start == EXPORT_REPLACES)
+		export->ignores_position = true;
+	else if (clients != CLIENTS_SILENT && !target->admits_clients &&
+	    (*found || target->knows_writes))
+		return redis_target_refuse_writes(clients, err);
+	redis_target_accept_writes(target);
+	*found &= export->has_begun || !export->ignores_position;
 	if (!*found || export_progress_decode(mark->text, &export->now))
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
@@ -268,7 +282,6 @@ redis_export_begin(struct redis_export *export, struct error *err)
 	/* It was ended before that was done. */
 	if (found && export->now.deletes)
 		redis_export_clean(export);
-	memcpy(export->now.owner, export->owner, sizeof(export->owner));
 	event_reader_init(&export->reader, &export->told_by, options->prefix,
 	    slice_of_string(export->now.feed));
 	export->reader.flags = FRAME_KEYS_ONLY;
@@ -310,15 +323,18 @@ struct redis_export *
 redis_export_create(const struct redis_export_options *options)
 {
 	struct redis_export *export = mem_new(sizeof(*export));
-	uint64_t number;
+	bool is_partial = options->database >= 0 || options->prefix.size > 0;
+	uint32_t process;
 
-	random_fill(&number, sizeof(number));
-	snprintf(export->owner, sizeof(export->owner), "%016" PRIx64, number);
+	random_fill(&process, sizeof(process));
 	export->options = *options;
 	failover_init_like(&export->told_by, options->nodes);
 	failover_init_like(&export->node.nodes, options->nodes);
 	export->node.consistency = CONSISTENCY_QUORUM;
-	export->target = (struct redis_target){
+	export->target = (struct redis_target){.process = process,
+	    /* The other keys of a shared server have their own writers. */
+	    .admits_clients = options->start == EXPORT_FROM_START ||
+		(options->start == EXPORT_REPLACES && is_partial),
 	    .mark_database = redis_export_database(export, 0),
 	    .on_refused = on_refused,
 	    .context = export};
@@ -512,13 +528,12 @@ put_value(struct redis_export *export, const struct changed_key *key,
 
 /* Sends what the last keys have; those for which no reply has room stay. */
 static enum status
-send_values(struct redis_export *export, struct error *err)
+queue_values(struct redis_export *export, struct error *err)
 {
 	struct change_set *set = &export->sending;
 	struct changed_key *keys = set->keys;
 	uint32_t end = set->key_count;
 	uint32_t start = end - 1;
-	uint64_t bytes = export->figures.bytes;
 	struct buffer list = {0};
 	struct frame_reply reply;
 	struct frame_entry entry;
@@ -536,6 +551,9 @@ send_values(struct redis_export *export, struct error *err)
 	status = redis_export_read(export, keys[start].database,
 	    buffer_slice(&list), end - start,
 	    FRAME_WITH_TYPES | FRAME_WITH_DEADLINES, &reply, err);
+	if (status == STATUS_OK)
+		status = redis_target_protect(
+		    &export->target, buffer_slice(&list), err);
 	buffer_deinit(&list);
 	if (reply.failure.status == FRAME_STATUS_TOO_LARGE) {
 		struct changed_key first = keys[start];
@@ -554,18 +572,38 @@ send_values(struct redis_export *export, struct error *err)
 			    "the node's reply lacks some of the requested "
 			    "keys");
 		if (entry.state == FRAME_KEY_OMITTED) {
-			keys[set->key_count++] = keys[i];
+			struct changed_key omitted = keys[i];
+
+			keys[i] = keys[set->key_count];
+			keys[set->key_count++] = omitted;
 			continue;
 		}
 		put_value(export, &keys[i], &entry);
 		if (redis_target_push(&export->target, err) != STATUS_OK)
 			return err->code;
 	}
+	return STATUS_OK;
+}
+
+static enum status
+send_values(struct redis_export *export, struct error *err)
+{
+	const struct redis_export_stats before = export->figures;
+	uint32_t count = export->sending.key_count;
+	enum status status;
+
+	if (queue_values(export, err) != STATUS_OK)
+		return err->code;
 	if (export->options.bytes_per_s > 0)
 		export->allowed_ms = moment_ms() +
-		    (export->figures.bytes - bytes) * 1000 /
+		    (export->figures.bytes - before.bytes) * 1000 /
 			export->options.bytes_per_s;
-	return redis_target_settle(&export->target, err);
+	status = redis_target_settle(&export->target, err);
+	if (status != STATUS_BUSY)
+		return status;
+	export->figures = before;
+	export->sending.key_count = count;
+	return STATUS_OK;
 }
 
 /* Steps */

@@ -7,7 +7,8 @@
  * server loses its last writes. After a failure, the next step resumes there.
  *
  * Failure    UNAVAILABLE, TIMEOUT, BUSY: retry later. CONFLICT: the target has
- *            keys that would be replaced. Any other failure is permanent.
+ *            keys that would be replaced. Any other failure is permanent,
+ *            also that clients have written to the target (redis_target.h).
  * Ownership  The options' pointers are borrowed until the export is closed.
  * Limits     A second export to the same Redis stops the first.
  */
@@ -44,6 +45,7 @@ struct redis_export_options {
 	struct slice prefix; /* of the keys; empty: all */
 	uint64_t bytes_per_s; /* 0: as many as can be */
 	enum redis_export_start start;
+	bool is_closed; /* the Redis refuses writes since a cutover */
 	/* Gets each value that the Redis cannot store, and their count. */
 	void (*on_refused)(uint64_t count, unsigned database, struct slice key,
 	    struct slice reason);

@@ -168,6 +168,26 @@ has_had_documents(struct redis_export *export, bool *out, struct error *err)
 	return STATUS_OK;
 }
 
+static enum status
+delete_keys(struct redis_export *export, struct slice keys, struct error *err)
+{
+	unsigned database = export->target.database;
+	enum status status = STATUS_BUSY;
+	uint64_t count = 0;
+
+	while (status == STATUS_BUSY) {
+		count = 0;
+		if (redis_target_select(&export->target, database, err) !=
+			STATUS_OK ||
+		    redis_target_delete_movable(
+			&export->target, keys, &count, err) != STATUS_OK)
+			return err->code;
+		status = redis_target_settle(&export->target, err);
+	}
+	export->figures.deleted += count;
+	return status;
+}
+
 /* Of the keys that the target has those go which the node has not. */
 static enum status
 sweep_keys(struct redis_export *export, struct slice keys, uint32_t count,
@@ -193,10 +213,7 @@ sweep_keys(struct redis_export *export, struct slice keys, uint32_t count,
 	    ? has_had_documents(export, &export->target.deletes_documents, err)
 	    : STATUS_OK;
 	if (status == STATUS_OK)
-		status = redis_target_delete_movable(&export->target,
-		    buffer_slice(&absent), &export->figures.deleted, err);
-	if (status == STATUS_OK)
-		status = redis_target_settle(&export->target, err);
+		status = delete_keys(export, buffer_slice(&absent), err);
 	buffer_deinit(&absent);
 	return status;
 }

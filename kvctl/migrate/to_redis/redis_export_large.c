@@ -14,6 +14,7 @@
 #include "common/engine/types/stream.h"
 #include "common/engine/types/stream_groups.h"
 #include "common/os/clock.h"
+#include "common/protocols/binary/frame_request.h"
 #include "common/protocols/resp/resp_stream_id.h"
 #include "kvctl/migrate/target/node_link.h"
 #include "kvctl/migrate/to_redis/redis_export_private.h"
@@ -484,6 +485,8 @@ static enum status
 copy_parts(struct redis_export *export, struct error *err)
 {
 	struct export_large *large = &export->large;
+	struct buffer key = {0};
+	enum status status;
 
 	if (redis_target_select(
 		&export->target, target_database(export), err) != STATUS_OK)
@@ -494,6 +497,11 @@ copy_parts(struct redis_export *export, struct error *err)
 		redis_target_select(&export->target, target_database(export),
 		    err) != STATUS_OK))
 		return err->code;
+	frame_list_add_key(&key, large->key.key);
+	status = redis_target_protect(&export->target, buffer_slice(&key), err);
+	buffer_deinit(&key);
+	if (status != STATUS_OK)
+		return status;
 	for (int i = 0; !large->is_read && i < STEP_PARTS; i++)
 		if (copy_part(export, err) != STATUS_OK ||
 		    redis_target_push(&export->target, err) != STATUS_OK)

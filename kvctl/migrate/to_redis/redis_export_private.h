@@ -61,10 +61,10 @@ struct redis_export {
 	struct failover told_by; /* the node that sends the events ... */
 	struct node_link node; /* ... and the one that is read */
 	struct redis_target target; /* closed: the export has to begin */
-	char owner[EXPORT_OWNER_BYTES + 1]; /* this export's id */
 	char store[EXPORT_STORE_BYTES + 1]; /* the id of the node's */
 	struct event_reader reader;
 	bool has_begun; /* once; what is at the target is ours to replace */
+	bool ignores_position; /* at its start, since clients have written */
 	struct change_set changes; /* those that came last */
 	struct change_set sending; /* keys are taken off its end */
 	bool is_sending; /* it was not yet seen that all of it is there */

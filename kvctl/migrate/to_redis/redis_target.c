@@ -7,6 +7,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/base/limits.h"
+#include "common/codec/checksum.h"
 #include "common/engine/document/document_compact.h"
 #include "common/engine/types/hash_fields.h"
 #include "common/engine/types/packed.h"
@@ -18,6 +19,7 @@
 #include "common/protocols/binary/frame_request.h"
 #include "common/protocols/rdb/resp_dump.h"
 #include "common/protocols/rdb/type_rdb.h"
+#include "kvctl/migrate/to_redis/write_count.h"
 
 /* The queued bytes that are worth a system call. */
 #define PUSH_BYTES (256u << 10)
@@ -41,6 +43,10 @@ redis_target_open(struct redis_target *target,
 	    redis_server_info(target->client, "", &info, err) != STATUS_OK)
 		return err->code;
 	major = redis_info_number(info, "redis_version");
+	target->run = (uint32_t)checksum64(redis_info_find(info, "run_id"), 0) &
+	    EXPORT_RUN_MASK;
+	target->is_promoted =
+	    redis_info_is(info, "master_replid2", target->replication_id);
 	text_copy(target->replication_id, sizeof(target->replication_id),
 	    redis_info_find(info, "master_replid"));
 	if (major == 0 || target->replication_id[0] == '\0')
@@ -78,10 +84,12 @@ redis_target_close(struct redis_target *target)
 {
 	redis_client_close(target->client);
 	mem_free(target->awaited);
+	buffer_deinit(&target->position);
 	buffer_deinit(&target->mark);
 	buffer_deinit(&target->dump);
 	target->client = NULL;
 	target->awaited = NULL;
+	target->has_watches = false;
 	target->awaited_count = target->database = 0;
 }
 
@@ -208,30 +216,155 @@ redis_target_push(struct redis_target *target, struct error *err)
 	    : redis_client_flush(target->client, err);
 }
 
+/* Clients' writes */
+
 enum status
-redis_target_read_mark(struct redis_target *target,
+redis_target_refuse_writes(enum client_writes clients, struct error *err)
+{
+	return error_set(err, STATUS_INVALID,
+	    "%s, so the Redis may have newer data than the node; if the "
+	    "clients "
+	    "have gone back, stop exporting; otherwise --replace overwrites it",
+	    clients == CLIENTS_WROTE
+		? "other clients have written to the Redis"
+		: "nothing shows that no client has written to the Redis since "
+		  "the last export or the cutover");
+}
+
+static enum status
+check_writes(struct redis_target *target, struct error *err)
+{
+	struct slice info;
+	uint64_t count;
+
+	if (target->admits_clients)
+		return STATUS_OK;
+	if (redis_server_info(target->client, "commandstats", &info, err) !=
+	    STATUS_OK)
+		return err->code;
+	count = write_count_parse(info);
+	if (count > target->writes)
+		return redis_target_refuse_writes(CLIENTS_WROTE, err);
+	/* It is lower after CONFIG RESETSTAT. */
+	target->writes = count;
+	return STATUS_OK;
+}
+
+enum status
+redis_target_protect(
+    struct redis_target *target, struct slice keys, struct error *err)
+{
+	unsigned database = target->database;
+	unsigned count = 0;
+	struct slice key;
+
+	if (target->admits_clients)
+		return STATUS_OK;
+	for (; !target->skips_watches && frame_list_next_key(&keys, &key);
+	     count++)
+		redis_client_send_on(target->client, key, "WATCH @");
+	target->has_watches |= count > 0;
+	target->skips_watches = false;
+	if (redis_server_expect(target->client, count, err) != STATUS_OK ||
+	    redis_target_check(target, err) != STATUS_OK)
+		return err->code;
+	return redis_target_select(target, database, err);
+}
+
+static enum client_writes
+judge_writes(const struct redis_target *target, struct slice mark)
+{
+	uint64_t found = target->found_writes;
+	struct export_owner owner;
+	bool has_count = export_progress_find_owner(mark, &owner) &&
+	    owner.run == target->run;
+	bool is_equal =
+	    has_count && owner.writes == (found & EXPORT_WRITES_MASK);
+
+	if (is_equal)
+		return CLIENTS_SILENT;
+	if (!target->knows_writes)
+		return has_count ? CLIENTS_WROTE : CLIENTS_UNKNOWN;
+	if (target->counted_run == target->run)
+		return found > target->writes ? CLIENTS_WROTE : CLIENTS_SILENT;
+	/* A replica has counted the writes of its master. */
+	return found == 0 || target->is_promoted ? CLIENTS_SILENT
+						 : CLIENTS_WROTE;
+}
+
+void
+redis_target_accept_writes(struct redis_target *target)
+{
+	target->knows_writes = true;
+	target->counted_run = target->run;
+	target->writes = target->found_writes;
+}
+
+/*
+ * Reads the mark and the count of writes at one instant. Unless `replacement`
+ * is empty, it then becomes the mark.
+ */
+static enum status
+exchange_mark(struct redis_target *target, struct slice replacement,
     const struct redis_reply **out, struct error *err)
 {
+	struct slice key = buffer_slice(&target->mark_key);
+	bool replaces = replacement.size > 0;
+	const struct redis_reply *all;
+
 	if (redis_target_select(target, target->mark_database, err) !=
 	    STATUS_OK)
 		return err->code;
-	redis_client_send_on(
-	    target->client, buffer_slice(&target->mark_key), "GET @");
-	return redis_server_receive(target->client, out, err);
+	redis_client_send_line(target->client, "MULTI");
+	redis_client_send_on(target->client, key, "GET @");
+	redis_client_send_line(target->client, "INFO commandstats");
+	if (replaces)
+		redis_client_send_with(
+		    target->client, WORDS(key, replacement), "SET");
+	redis_client_send_line(target->client, "EXEC");
+	if (redis_server_receive_all(
+		target->client, 4 + replaces, &all, NULL, err) != STATUS_OK)
+		return err->code;
+	if (all->count != 2U + replaces)
+		return error_set(err, STATUS_UNAVAILABLE,
+		    "the target aborted a transaction");
+	*out = redis_reply_first(all);
+	if ((*out)->type == REDIS_REPLY_ERROR)
+		return redis_server_refuse((*out)->text, err);
+	target->found_writes = write_count_parse(redis_reply_next(*out)->text);
+	return STATUS_OK;
 }
+
+enum status
+redis_target_read_mark(struct redis_target *target,
+    const struct redis_reply **out, enum client_writes *clients,
+    struct error *err)
+{
+	if (exchange_mark(target, SLICE_EMPTY, out, err) != STATUS_OK)
+		return err->code;
+	*clients = judge_writes(target, (*out)->text);
+	return STATUS_OK;
+}
+
+/* Transactions */
 
 /* Also makes the next transaction fail if another client writes the mark. */
 enum status
 redis_target_check(struct redis_target *target, struct error *err)
 {
 	const struct redis_reply *reply;
+	enum status status = check_writes(target, err);
+	struct error failure;
 
+	if (status != STATUS_OK && status != STATUS_INVALID)
+		return status;
+	/* The writes may be those of an export that has taken over. */
 	target->database = target->mark_database;
 	if (redis_server_watch(target->client, target->mark_database,
-		buffer_slice(&target->mark_key), &reply, err) != STATUS_OK)
-		return err->code;
+		buffer_slice(&target->mark_key), &reply, &failure) != STATUS_OK)
+		return error_copy(err, &failure);
 	if (slice_equal(reply->text, buffer_slice(&target->mark)))
-		return STATUS_OK;
+		return status;
 	if (reply->type == REDIS_REPLY_NIL)
 		return error_set(err, STATUS_UNAVAILABLE,
 		    "the Redis has lost the key %.*s",
@@ -266,51 +399,129 @@ check_replies(struct redis_target *target, const struct redis_reply *all,
 	return STATUS_OK;
 }
 
+/* Encodes the position and the server's count of writes into `mark`. */
+static void
+encode_mark(struct redis_target *target, uint64_t writes)
+{
+	buffer_replace(&target->mark, buffer_slice(&target->position));
+	export_progress_set_owner(&target->mark,
+	    (struct export_owner){
+		target->process, target->run, (uint32_t)writes});
+}
+
+/* Ends the transaction with the mark. Returns the count of writes after it. */
+static uint64_t
+queue_mark(struct redis_target *target)
+{
+	uint64_t writes = target->writes + target->awaited_count + 1;
+	struct slice key = buffer_slice(&target->mark_key);
+
+	if (target->database != target->mark_database)
+		redis_client_send_line(redis_target_queue(target), "SELECT %u",
+		    target->mark_database);
+	if (buffer_size(&target->position) == 0) {
+		buffer_deinit(&target->mark);
+		redis_client_send_on(redis_target_queue(target), key, "DEL @");
+	} else {
+		encode_mark(target, writes);
+		redis_client_send_with(redis_target_queue(target),
+		    WORDS(key, buffer_slice(&target->mark)), "SET");
+	}
+	return writes;
+}
+
+static enum status
+commit(struct redis_target *target, bool *is_done, struct error *err)
+{
+	uint64_t writes = queue_mark(target);
+	uint64_t before = target->writes;
+	const struct redis_reply *reply;
+
+	/* After a lost reply, the writes may have been applied. */
+	target->writes = writes;
+	redis_client_send_line(target->client, "EXEC");
+	if (redis_server_receive_all(target->client, target->awaited_count + 2,
+		&reply, NULL, err) != STATUS_OK) {
+		if (reply != NULL)
+			target->writes = before;
+		return err->code;
+	}
+	*is_done = reply->type == REDIS_REPLY_ARRAY;
+	if (!*is_done)
+		target->writes = before;
+	return *is_done ? check_replies(target, reply, err) : STATUS_OK;
+}
+
+/* Commits what is queued, which may be nothing, together with the mark. */
+static enum status
+settle(struct redis_target *target, struct error *err)
+{
+	bool had_watches = target->has_watches;
+	struct buffer old_mark = {0};
+	bool is_done = false;
+	enum status status;
+
+	buffer_append_slice(&old_mark, buffer_slice(&target->mark));
+	status = commit(target, &is_done, err);
+	if (!is_done)
+		buffer_replace(&target->mark, buffer_slice(&old_mark));
+	buffer_deinit(&old_mark);
+	if (status != STATUS_OK)
+		return status;
+	target->awaited_count = 0;
+	target->has_watches = false;
+	/* A change of the mark, or a client's write, explains an abort. */
+	if (redis_target_check(target, err) != STATUS_OK)
+		return err->code;
+	if (is_done)
+		return STATUS_OK;
+	target->skips_watches = had_watches;
+	return error_set(err, had_watches ? STATUS_BUSY : STATUS_UNAVAILABLE,
+	    "the target aborted a transaction");
+}
+
 enum status
 redis_target_settle(struct redis_target *target, struct error *err)
 {
-	const struct redis_reply *reply;
-	bool is_done;
-
-	if (target->awaited_count == 0)
+	if (target->awaited_count > 0)
+		return settle(target, err);
+	if (!target->has_watches)
 		return STATUS_OK;
-	redis_client_send_line(target->client, "EXEC");
-	if (redis_server_receive_all(target->client, target->awaited_count + 2,
-		&reply, NULL, err) != STATUS_OK)
+	/* Those keys must not abort a later transaction. */
+	target->has_watches = false;
+	redis_client_send_line(target->client, "UNWATCH");
+	if (redis_server_expect(target->client, 1, err) != STATUS_OK)
 		return err->code;
-	is_done = reply->type == REDIS_REPLY_ARRAY;
-	if (is_done && check_replies(target, reply, err) != STATUS_OK)
-		return err->code;
-	target->awaited_count = 0;
-	/* A change of the mark is the usual cause of an abort. */
-	if (redis_target_check(target, err) != STATUS_OK)
-		return err->code;
-	return is_done ? STATUS_OK
-		       : error_set(err, STATUS_UNAVAILABLE,
-			     "the target aborted a transaction");
+	return redis_target_check(target, err);
 }
 
 /* The mark */
+
+/* Another export may write until the mark is replaced. */
+static enum status
+take_over(struct redis_target *target, struct error *err)
+{
+	const struct redis_reply *old = NULL;
+
+	encode_mark(target, target->writes + 1);
+	if (exchange_mark(target, buffer_slice(&target->mark), &old, err) !=
+	    STATUS_OK)
+		return err->code;
+	if (judge_writes(target, old->text) == CLIENTS_SILENT)
+		redis_target_accept_writes(target);
+	target->writes++;
+	if (redis_target_check(target, err) != STATUS_OK)
+		return err->code;
+	return settle(target, err);
+}
 
 enum status
 redis_target_write_mark(
     struct redis_target *target, struct slice text, struct error *err)
 {
-	bool is_guarded = buffer_size(&target->mark) > 0;
-
-	if (redis_target_select(target, target->mark_database, err) !=
-	    STATUS_OK)
-		return err->code;
-	buffer_replace(&target->mark, text);
-	redis_client_send_with(
-	    is_guarded ? redis_target_queue(target) : target->client,
-	    (struct slice[]){buffer_slice(&target->mark_key), text},
-	    text.size > 0 ? 2 : 1, text.size > 0 ? "SET" : "DEL");
-	if (is_guarded)
-		return redis_target_settle(target, err);
-	if (redis_server_expect(target->client, 1, err) != STATUS_OK)
-		return err->code;
-	return redis_target_check(target, err);
+	buffer_replace(&target->position, text);
+	return buffer_size(&target->mark) > 0 ? settle(target, err)
+					      : take_over(target, err);
 }
 
 /* Keys */
@@ -351,6 +562,9 @@ redis_target_delete_movable(struct redis_target *target, struct slice keys,
 	enum status status = STATUS_OK;
 	struct slice key;
 
+	if (keys.size > 0 &&
+	    redis_target_protect(target, keys, err) != STATUS_OK)
+		return err->code;
 	for (struct slice rest = keys; frame_list_next_key(&rest, &key);) {
 		redis_client_send_on(target->client, key, "TYPE @");
 		redis_client_send_on(target->client, key, "STRLEN @");

@@ -5,9 +5,14 @@
  * Writes are idempotent, and are queued in a transaction that commits only if
  * the mark is unchanged. So an export that was replaced can do no harm.
  *
+ * Each transaction also stores the server's count of writes (write_count.h) in
+ * the mark. A count that differs from it shows that clients have written, and
+ * ends this export and later ones.
+ *
  * Failure    UNAVAILABLE: the connection or the mark is lost, or the error is
  *            temporary. INVALID: the server refuses, or another client wrote
- *            the mark. Queued writes may have been applied; close the target.
+ *            the mark or any key. Queued writes may have been applied; close
+ *            the target.
  * Ownership  Keys are borrowed until redis_target_settle(); replies until the
  *            next call.
  */
@@ -23,11 +28,21 @@
 #include "common/engine/types/value_type.h"
 #include "common/client/redis/redis_server.h"
 #include "kvctl/migrate/spool/spool.h"
+#include "kvctl/migrate/to_redis/export_progress.h"
 
 struct redis_address;
 
-/* Zeroed except for the first four fields, it is closed. */
+/* Whether other clients have written to the server. */
+enum client_writes {
+	CLIENTS_SILENT,
+	CLIENTS_WROTE,
+	CLIENTS_UNKNOWN, /* there is no count to compare with */
+};
+
+/* Zeroed except for the fields up to `context`, it is closed. */
 struct redis_target {
+	uint32_t process; /* identifies this export in the mark */
+	bool admits_clients; /* their writes do not end the export */
 	unsigned mark_database;
 	struct buffer mark_key; /* the caller's */
 	/* Gets each key whose value the server cannot store. */
@@ -35,14 +50,25 @@ struct redis_target {
 	    struct slice reason);
 	void *context;
 
+	/* These outlast a connection. */
+	bool knows_writes;
+	uint32_t counted_run; /* the run to which `writes` belongs */
+	uint64_t writes; /* the server's count, unless clients have written */
+
 	struct redis_client *client; /* NULL: closed */
 	char replication_id[REPLICATION_ID_BYTES + 1];
+	uint32_t run; /* as in struct export_owner */
+	bool is_promoted; /* it was a replica of the last connection's server */
+	uint64_t found_writes; /* by redis_target_read_mark() */
+	bool has_watches; /* on keys besides the mark */
+	bool skips_watches; /* for one transaction, after an abort */
 	bool has_absttl; /* an option of RESTORE since Redis 5 */
 	bool has_json;
 	bool deletes_documents; /* in redis_target_delete_movable() */
 	bool expires_fields; /* otherwise a hash must have no field deadlines */
 	uint8_t rdb_version; /* the newest that dumps may have */
 	unsigned database; /* the selected one */
+	struct buffer position; /* the last one saved, without its owner */
 	struct buffer mark; /* the last one written on this connection */
 	struct slice *awaited; /* one for each command of the transaction */
 	uint32_t awaited_count;
@@ -85,7 +111,11 @@ void redis_target_rename(
 enum status
 redis_target_push(struct redis_target *target, struct error *err) MUST_CHECK;
 
-/* Waits until all that was queued is there, or refused. */
+/*
+ * Waits until all that was queued is there, or refused. Returns BUSY, with
+ * nothing applied, if a key of redis_target_protect() has expired meanwhile.
+ * The same writes can then be queued again.
+ */
 enum status
 redis_target_settle(struct redis_target *target, struct error *err) MUST_CHECK;
 
@@ -95,13 +125,31 @@ redis_target_settle(struct redis_target *target, struct error *err) MUST_CHECK;
 enum status
 redis_target_check(struct redis_target *target, struct error *err) MUST_CHECK;
 
-/* Reads the mark, which is a nil if there is none. */
-enum status redis_target_read_mark(struct redis_target *target,
-    const struct redis_reply **out, struct error *err) MUST_CHECK;
+/*
+ * Fails if clients have written, and makes the next transaction fail if one
+ * writes a key of this list (frame_request.h) in the selected database.
+ */
+enum status redis_target_protect(struct redis_target *target, struct slice keys,
+    struct error *err) MUST_CHECK;
 
 /*
- * Writes the mark, or removes it if the text is empty. The first call replaces
- * any mark, and must precede all other writes.
+ * Reads the mark, which is a nil if there is none. Sets *clients by the writes
+ * since this export's last transaction, or else since the mark was written.
+ */
+enum status redis_target_read_mark(struct redis_target *target,
+    const struct redis_reply **out, enum client_writes *clients,
+    struct error *err) MUST_CHECK;
+
+/* Continues from the count of writes that redis_target_read_mark() has seen. */
+void redis_target_accept_writes(struct redis_target *target);
+
+/* Fails with the message for CLIENTS_WROTE or CLIENTS_UNKNOWN. */
+enum status redis_target_refuse_writes(
+    enum client_writes clients, struct error *err) MUST_CHECK;
+
+/*
+ * Writes an encoded position as the mark, or removes the mark if the text is
+ * empty. The first call replaces any mark, and must precede all other writes.
  */
 enum status redis_target_write_mark(struct redis_target *target,
     struct slice text, struct error *err) MUST_CHECK;

@@ -13,6 +13,12 @@ IMPORT_RIGHTS = ("+psync", "+replconf", "+info", "+config", "+client")
 COMPARE_RIGHTS = ("+@read", "+select", "+multi", "+exec", "~*")
 
 
+def pass_fences(client):
+    """Lets the client write keys that are being imported."""
+    client.call("CLIENT", "IMPORT-SOURCE", "ON")
+    return client
+
+
 class Running:
     """A kvctl in the background, with its stderr in a file."""
 

@@ -134,6 +134,8 @@ control_load(const struct control *control, struct control_state *out)
 	    atomic_load_explicit(&block->spaces, memory_order_acquire);
 	out->shards_sequence =
 	    atomic_load_explicit(&block->shards_sequence, memory_order_acquire);
+	out->fences_sequence =
+	    atomic_load_explicit(&block->fences_sequence, memory_order_acquire);
 	out->view_number =
 	    atomic_load_explicit(&block->view_number, memory_order_acquire);
 	out->incarnation =
@@ -230,6 +232,13 @@ control_publish_shards(struct control *control, uint64_t sequence)
 }
 
 void
+control_publish_fences(struct control *control, uint64_t sequence)
+{
+	atomic_store_explicit(
+	    &control->block->fences_sequence, sequence, memory_order_release);
+}
+
+void
 control_set_clock_offset(struct control *control, int64_t offset_ms)
 {
 	atomic_store_explicit(
@@ -254,6 +263,7 @@ control_load_status(const struct control *control, struct control_status *out)
 
 	control_load(control, &state);
 	out->write_state = state.write_state;
+	out->fences_sequence = state.fences_sequence;
 	out->space.state =
 	    space <= SPACE_HARD ? (enum space_state)space : SPACE_HARD;
 	out->space.drain_bytes = atomic_load(&block->drain_bytes);

@@ -71,6 +71,7 @@ struct control_state {
 	uint64_t published_sequence; /* the greatest one that may be read */
 	uint64_t spaces; /* common/engine/command/key_space.h, as one word */
 	uint64_t shards_sequence; /* control_publish_shards() */
+	uint64_t fences_sequence; /* control_publish_fences() */
 	uint64_t view_number; /* 0: none yet; may have CONTROL_RETIRED */
 	uint64_t incarnation; /* how often the block was created */
 	int64_t clock_offset_ms; /* monotonic clock to this node's */
@@ -129,6 +130,12 @@ void control_publish_spaces(struct control *control, uint64_t spaces);
  */
 void control_publish_shards(struct control *control, uint64_t sequence);
 
+/*
+ * Announces the sequence of the entry FENCES_KEY, or 0 if there is none, before
+ * that change is published. A release store.
+ */
+void control_publish_fences(struct control *control, uint64_t sequence);
+
 /* Sets what readers add to the monotonic clock to know the time. */
 void control_set_clock_offset(struct control *control, int64_t offset_ms);
 
@@ -150,6 +157,7 @@ struct control_status {
 	struct space_room space;
 	struct control_expiry expiry; /* of a store that is not replicated */
 	uint32_t features; /* that the store has used: features.h */
+	uint64_t fences_sequence; /* control_publish_fences() */
 };
 
 /* A reader's loads belong inside bus_guard_run(). */

@@ -14,7 +14,7 @@
  * the name stores 0 there, which sends the readers of this one to look.
  *
  * A release that does not know a later word leaves it as it is, at first zero.
- * Of those, readers need only shards_sequence.
+ * Of those, readers need only shards_sequence and fences_sequence.
  */
 #ifndef COMMON_ENGINE_LSM_VIEW_CONTROL_FORMAT_H
 #define COMMON_ENGINE_LSM_VIEW_CONTROL_FORMAT_H
@@ -62,7 +62,7 @@ struct control_block {
 	_Atomic uint64_t held_sequence;
 	_Atomic uint64_t held_ms;
 	_Atomic uint64_t collect_bytes;
-	uint64_t unused;
+	_Atomic uint64_t fences_sequence; /* control_publish_fences() */
 	_Atomic uint64_t features;
 	_Atomic uint64_t is_space_for_compaction;
 	_Atomic uint64_t shards_sequence; /* control_publish_shards() */

@@ -21,6 +21,7 @@
 #include "common/engine/lsm/table/block_cache.h"
 #include "common/engine/lsm/table/table_misses.h"
 #include "common/engine/lsm/view/control.h"
+#include "common/engine/lsm/view/held_entry.h"
 #include "common/engine/lsm/view/view.h"
 #include "common/engine/lsm/view/view_description.h"
 #include "common/engine/lsm/view/view_largest.h"
@@ -47,6 +48,7 @@
 
 static enum status move_on(struct view_reader *reader, struct error *err);
 static enum status load_slots(struct view_reader *reader, struct error *err);
+static enum status load_fences(struct view_reader *reader, struct error *err);
 static enum status load_state(struct view_reader *reader, struct error *err);
 static enum status load_guarded(void *context, struct error *err);
 static enum status find_control(struct view_reader *reader, struct error *err);
@@ -72,6 +74,7 @@ view_reader_create(const struct view_reader_options *options)
 	reader->shard = options->shard;
 	reader->clock = options->clock;
 	reader->goes_by_store_clock = options->goes_by_store_clock;
+	reader->shows_held = !options->resolves_held;
 	reader->cache = block_cache_create(options->cache_bytes);
 	return reader;
 }
@@ -91,6 +94,7 @@ view_reader_pin(struct view_reader *reader)
 	CHECK(reader->is_fresh);
 	pinned->view = view_retain(reader->view);
 	pinned->slots = slot_table_retain(reader->slots);
+	pinned->fences = fence_set_retain(reader->fences);
 	pinned->now_ms = now_ms;
 	pinned->control = NULL;
 	pinned->cache = NULL;
@@ -115,6 +119,7 @@ view_reader_close(struct view_reader *reader)
 	if (reader == NULL)
 		return;
 	slot_table_close(reader->slots);
+	fence_set_close(reader->fences);
 	close_view(reader);
 	control_close(reader->control);
 	block_cache_close(reader->cache);
@@ -127,6 +132,10 @@ finish_refresh(struct view_reader *reader, struct error *err)
 {
 	reader->now_ms = 0;
 	reader->is_fresh = true;
+	if (UNLIKELY(
+		reader->state.fences_sequence != reader->fences_sequence) &&
+	    load_fences(reader, err) != STATUS_OK)
+		return err->code;
 	return LIKELY(reader->state.shards_sequence == reader->shards_sequence)
 	    ? STATUS_OK
 	    : load_slots(reader, err);
@@ -198,16 +207,28 @@ is_client_key(struct view_reader *reader, struct slice key)
 	return key_space_database(&spaces, key) < (int)SYSTEM_DATABASE;
 }
 
+static __attribute__((noinline)) bool
+resolve_held(struct view_reader *reader, struct slice key, struct entry *entry)
+{
+	const struct key_spaces spaces = view_reader_spaces(reader);
+
+	return !view_reader_resolves_held(reader) ||
+	    held_entry_resolve(
+		reader->fences, &spaces, key, entry, reader->now_ms);
+}
+
 /* Reads the clock only if the key, or a field of its hash, has a deadline. */
 static inline bool
-is_expired(
-    struct view_reader *reader, struct slice key, const struct entry *entry)
+is_expired(struct view_reader *reader, struct slice key, struct entry *entry)
 {
-	return (entry->deadline_ms != 0 ||
-		   hash_has_deadlines(entry->type, entry->value)) &&
-	    !entry_is_live(entry, view_reader_now_ms(reader)) &&
-	    (entry_is_expired(entry, reader->now_ms) ||
-		is_client_key(reader, key));
+	if (entry->deadline_ms == 0 &&
+	    !hash_has_deadlines(entry->type, entry->value))
+		return false;
+	if (entry_is_live(entry, view_reader_now_ms(reader)))
+		return UNLIKELY(reader->fences != NULL) &&
+		    !resolve_held(reader, key, entry);
+	return entry_is_expired(entry, reader->now_ms) ||
+	    is_client_key(reader, key);
 }
 
 static inline enum status
@@ -316,6 +337,10 @@ view_reader_scan(struct view_reader *reader, struct slice start,
 	options.sequence_max = reader->state.published_sequence;
 	options.now_ms = view_reader_now_ms(reader);
 	*out = view_scan_create(reader->view, &options);
+	if (UNLIKELY(reader->fences != NULL) &&
+	    view_reader_resolves_held(reader))
+		view_scan_resolve_held(
+		    *out, reader->fences, view_reader_spaces(reader));
 	return STATUS_OK;
 }
 
@@ -405,6 +430,34 @@ view_reader_spaces(const struct view_reader *reader)
 	    reader->state.published_sequence < spaces.since)
 		return (struct key_spaces){0};
 	return spaces;
+}
+
+const struct fence_set *
+view_reader_fences(const struct view_reader *reader)
+{
+	return reader->fences;
+}
+
+uint64_t
+view_reader_fences_sequence(const struct view_reader *reader)
+{
+	return reader->fences_sequence;
+}
+
+bool
+view_reader_show_held(struct view_reader *reader, bool shows)
+{
+	bool before = reader->shows_held;
+
+	reader->shows_held = shows;
+	return before;
+}
+
+bool
+view_reader_resolves_held(const struct view_reader *reader)
+{
+	return reader->fences != NULL && reader->fences->holds_deadlines &&
+	    !reader->shows_held;
 }
 
 bool
@@ -599,39 +652,81 @@ move_on(struct view_reader *reader, struct error *err)
 	return give_up(reader, number, err);
 }
 
-/* Blocks on the disk: no key can be read without the table. */
+/* Looks up a key by its database, and blocks on the disk. */
+static enum status
+await_entry(struct view_reader *reader, unsigned database, struct slice name,
+    struct entry *out, enum lookup *found, struct error *err)
+{
+	struct key_spaces spaces = view_reader_spaces(reader);
+	struct table_misses *misses = view_reader_defer(reader, NULL);
+	enum status status = STATUS_OK;
+	struct arena memory = {0};
+	struct slice key;
+
+	*found = LOOKUP_ABSENT;
+	if (key_space_place(&spaces, database, name, &memory, &key))
+		status = view_reader_get(reader, key, out, found, err);
+	arena_deinit(&memory);
+	(void)view_reader_defer(reader, misses);
+	return status;
+}
+
+/* No key can be read without the table. */
 static enum status
 load_slots(struct view_reader *reader, struct error *err)
 {
 	const struct control_state *state = &reader->state;
-	struct key_spaces spaces = view_reader_spaces(reader);
-	struct table_misses *misses = view_reader_defer(reader, NULL);
 	enum lookup found = LOOKUP_ABSENT;
-	enum status status = STATUS_OK;
-	struct arena memory = {0};
 	struct entry entry;
-	struct slice key;
 
 	if (state->shards_sequence != 0 &&
-	    key_space_place(&spaces, SYSTEM_DATABASE,
-		slice_of_string(SLOTS_KEY), &memory, &key))
-		status = view_reader_get(reader, key, &entry, &found, err);
-	if (status == STATUS_OK) {
-		slot_table_close(reader->slots);
-		reader->slots = found == LOOKUP_FOUND
-		    ? slot_table_decode_stored(entry.value)
-		    : NULL;
-		/* The word may announce a batch that is not published yet. */
-		reader->shards_sequence =
-		    state->shards_sequence <= state->published_sequence
-		    ? state->shards_sequence
-		    : SHARDS_SEQUENCE_UNKNOWN;
-		reader->shards_version++;
-	}
-	arena_deinit(&memory);
-	(void)view_reader_defer(reader, misses);
-	return status == STATUS_OK ? STATUS_OK
-				   : give_up(reader, reader->view_number, err);
+	    await_entry(reader, SYSTEM_DATABASE, slice_of_string(SLOTS_KEY),
+		&entry, &found, err) != STATUS_OK)
+		return give_up(reader, reader->view_number, err);
+	slot_table_close(reader->slots);
+	reader->slots = found == LOOKUP_FOUND
+	    ? slot_table_decode_stored(entry.value)
+	    : NULL;
+	/* The word may announce a batch that is not published yet. */
+	reader->shards_sequence =
+	    state->shards_sequence <= state->published_sequence
+	    ? state->shards_sequence
+	    : SHARDS_SEQUENCE_UNKNOWN;
+	reader->shards_version++;
+	return STATUS_OK;
+}
+
+/* After a rollback, release 0.7.0 ends an import without removing its fence. */
+static bool
+has_mark(void *reader, const struct fence *fence)
+{
+	struct error ignored;
+	struct entry entry;
+	enum lookup found;
+
+	return fence->mark_key.size == 0 ||
+	    await_entry(reader, fence->first_database, fence->mark_key, &entry,
+		&found, &ignored) != STATUS_OK ||
+	    found == LOOKUP_FOUND;
+}
+
+/* If the announced entry is not published yet, the next refresh retries. */
+static enum status
+load_fences(struct view_reader *reader, struct error *err)
+{
+	enum lookup found;
+	struct entry entry;
+
+	if (await_entry(reader, SYSTEM_DATABASE, slice_of_string(FENCES_KEY),
+		&entry, &found, err) != STATUS_OK)
+		return give_up(reader, reader->view_number, err);
+	fence_set_close(reader->fences);
+	reader->fences = NULL;
+	reader->fences_sequence = found == LOOKUP_FOUND ? entry.sequence : 0;
+	if (found == LOOKUP_FOUND)
+		reader->fences =
+		    fence_set_decode(entry.value, has_mark, reader);
+	return STATUS_OK;
 }
 
 /* A block whose page cannot be read is let go of. */

@@ -68,6 +68,7 @@
 
 struct buffer;
 struct clock;
+struct fence_set;
 struct range_set;
 struct slot_table;
 struct table_misses;
@@ -88,6 +89,8 @@ struct view_reader_options {
 	 * agree, and not by this node's clock where that is later.
 	 */
 	bool goes_by_store_clock;
+	/* It reads for clients, who see the true deadlines: held_entry.h. */
+	bool resolves_held;
 	size_t cache_bytes; /* for decompressed blocks */
 };
 
@@ -226,6 +229,24 @@ view_reader_slots(const struct view_reader *reader)
 	/* It is the first member, because every request asks for it. */
 	return *(struct slot_table *const *)reader;
 }
+
+/*
+ * Returns the fences at that sequence, or NULL if there are none. They are
+ * borrowed until the next refresh.
+ */
+const struct fence_set *view_reader_fences(const struct view_reader *reader);
+
+/* Returns the sequence of their entry, or 0 if there is none. */
+uint64_t view_reader_fences_sequence(const struct view_reader *reader);
+
+/*
+ * While this is on, reads return held deadlines as they are stored, despite the
+ * option `resolves_held`. Returns the previous setting.
+ */
+bool view_reader_show_held(struct view_reader *reader, bool shows);
+
+/* Returns true if reads return the true values of some held deadlines. */
+bool view_reader_resolves_held(const struct view_reader *reader);
 
 /* Returns true if that table makes a key, in its stored form, foreign. */
 bool

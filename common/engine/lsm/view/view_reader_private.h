@@ -26,6 +26,9 @@ struct view_reader {
 	struct control_state state; /* at the last refresh */
 	uint64_t shards_sequence; /* the word for which `slots` is current */
 	uint64_t shards_version;
+	struct fence_set *fences; /* retained; NULL: there is none */
+	uint64_t fences_sequence; /* of their entry; 0: there is none */
+	bool shows_held; /* view_reader_show_held() */
 	uint64_t adopted_count;
 	uint64_t now_ms; /* 0: not asked for since the refresh */
 	bool is_fresh; /* the last refresh succeeded */

@@ -13,6 +13,7 @@
 #include "common/engine/lsm/record/range_set.h"
 #include "common/engine/lsm/table/table_misses.h"
 #include "common/engine/lsm/table/table_reader.h"
+#include "common/engine/lsm/view/held_entry.h"
 #include "common/engine/lsm/view/view.h"
 #include "common/engine/lsm/view/view_private.h"
 #include "common/os/bus_guard.h"
@@ -36,6 +37,7 @@ struct view_scan {
 	uint64_t now_ms;
 	struct table_misses *misses; /* borrowed; NULL: it waits for the disk */
 	struct slot_table *slots; /* retained; NULL: no key is foreign */
+	struct fence_set *fences; /* retained; NULL: no deadline is resolved */
 	struct key_spaces spaces;
 	bool is_stored; /* view_scan_stored(), with the next two */
 	uint64_t tombstones_after;
@@ -89,7 +91,7 @@ static void spare(struct view_scan *scan);
 static enum status scan_run(struct scan_call *call, struct error *err);
 static enum status scan_guarded(void *context, struct error *err);
 static enum status scan_start(struct view_scan *scan, struct error *err);
-static bool is_live(struct view_scan *scan, const struct entry *entry);
+static bool is_live(struct view_scan *scan, struct entry *entry);
 static enum status
 show(struct scan_call *call, const struct entry *entry, struct error *err);
 static void fix_page(struct view_scan *scan);
@@ -135,6 +137,17 @@ view_scan_backdate(struct view_scan *scan, uint64_t sequence, uint64_t now_ms)
 	CHECK(scan->it == NULL);
 	scan->sequence_max = u64_min(scan->sequence_max, sequence);
 	scan->now_ms = u64_min(scan->now_ms, now_ms);
+	fence_set_close(scan->fences);
+	scan->fences = NULL;
+}
+
+void
+view_scan_resolve_held(
+    struct view_scan *scan, struct fence_set *fences, struct key_spaces spaces)
+{
+	CHECK(scan->it == NULL && scan->fences == NULL);
+	scan->fences = fence_set_retain(fences);
+	scan->spaces = spaces;
 }
 
 void
@@ -182,6 +195,7 @@ view_scan_close(struct view_scan *scan)
 	view = scan->view;
 	memtable_pin_release(&scan->pin);
 	slot_table_close(scan->slots);
+	fence_set_close(scan->fences);
 	if (scan->it != NULL && !scan->is_failed && scan->since == 0)
 		scan->spare_it = scan->it;
 	else
@@ -414,7 +428,7 @@ inspect(struct scan_call *call, size_t *steps, struct error *err)
 
 	while (scan->at < scan->count && *steps < limits->steps_max &&
 	    call->counted < limits->entries_max) {
-		const struct entry *entry = &scan->taken[scan->at];
+		struct entry *entry = &scan->taken[scan->at];
 
 		if (is_beyond(scan, bound, entry->key)) {
 			scan->is_end = true;
@@ -549,18 +563,21 @@ is_selected(const struct view_scan *scan, const struct entry *entry)
 }
 
 static inline bool
-is_visible(const struct view_scan *scan, const struct entry *entry)
+is_visible(const struct view_scan *scan, struct entry *entry)
 {
 	return entry->kind == ENTRY_PUT &&
 	    (entry_is_live(entry, scan->now_ms) ||
 		has_damaged_fields(scan, entry)) &&
 	    (LIKELY(scan->slots == NULL) ||
 		!slot_table_is_foreign_stored(
-		    scan->slots, &scan->spaces, entry->key));
+		    scan->slots, &scan->spaces, entry->key)) &&
+	    (LIKELY(scan->fences == NULL) ||
+		held_entry_resolve(scan->fences, &scan->spaces, entry->key,
+		    entry, scan->now_ms));
 }
 
 static bool
-is_live(struct view_scan *scan, const struct entry *entry)
+is_live(struct view_scan *scan, struct entry *entry)
 {
 	if ((scan->since > 0 && entry->sequence <= scan->since) ||
 	    !(UNLIKELY(scan->is_stored) ? is_selected(scan, entry)

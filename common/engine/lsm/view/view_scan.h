@@ -32,6 +32,7 @@
 #include "common/engine/lsm/record/key_count.h"
 
 struct slot_set;
+struct fence_set;
 struct slot_table;
 struct view;
 struct view_scan;
@@ -77,7 +78,8 @@ void view_scan_reverse(struct view_scan *scan);
  * Makes a scan that was just begun show the store as of an earlier write, which
  * must not be before view_reader_horizon(), and judge expiry by an earlier
  * time. It then also shows the entries that have expired since, unless they
- * were compacted. Only the time may be earlier in ELEMENTS_DATABASE.
+ * were compacted. Only the time may be earlier in ELEMENTS_DATABASE. Held
+ * deadlines are shown as they are stored.
  */
 void
 view_scan_backdate(struct view_scan *scan, uint64_t sequence, uint64_t now_ms);
@@ -87,6 +89,10 @@ view_scan_backdate(struct view_scan *scan, uint64_t sequence, uint64_t now_ms);
  * after `sequence`. It does not read the tables that have no such entry.
  */
 void view_scan_since(struct view_scan *scan, uint64_t sequence);
+
+/* Makes a scan that was just begun go by the true deadlines: held_entry.h. */
+void view_scan_resolve_held(
+    struct view_scan *scan, struct fence_set *fences, struct key_spaces spaces);
 
 /* Makes a scan that was just begun hide foreign keys. `slots` may be NULL. */
 void view_scan_hide_foreign(struct view_scan *scan, struct slot_table *slots,

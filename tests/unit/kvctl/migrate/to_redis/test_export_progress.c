@@ -20,24 +20,30 @@ static void
 it_is_written_as_specified_and_read_again(void)
 {
 	static const uint8_t key[] = "a b\0\xff";
-	static const char text[] =
-	    "kvctl 1 77aa " HISTORY "-77 " STORE " all 0 70 3 a b\0\xff";
+	static const char text[] = "kvctl 1 w077aa00bcffff01 " HISTORY
+				   "-77 " STORE " all 0 70 3 a b\0\xff";
 	struct export_progress place = place_at(HISTORY "-77");
 	struct export_progress got;
+	struct export_owner owner;
 	struct buffer out = {0};
 
-	memcpy(place.owner, "77aa", 5);
 	place.deletes = true;
 	place.since = 0;
 	place.again = 70;
 	place.database = 3;
 	CU_ASSERT_TRUE(export_progress_set_key(&place, slice_of(key, 5)));
 	export_progress_encode(&place, &out);
+	export_progress_set_owner(
+	    &out, (struct export_owner){0x77aa, 0xbc, 0x1ffff01});
 	CU_ASSERT_TRUE(
 	    slice_equal(buffer_slice(&out), slice_of(text, sizeof(text) - 1)));
 	got = EXPORT_PROGRESS_NOW;
 	CU_ASSERT_TRUE_FATAL(export_progress_decode(buffer_slice(&out), &got));
-	CU_ASSERT_STRING_EQUAL(got.owner, place.owner);
+	CU_ASSERT_TRUE_FATAL(
+	    export_progress_find_owner(buffer_slice(&out), &owner));
+	CU_ASSERT_EQUAL(owner.process, 0x77aa);
+	CU_ASSERT_EQUAL(owner.run, 0xbc);
+	CU_ASSERT_EQUAL(owner.writes, 0xffff01);
 	CU_ASSERT_STRING_EQUAL(got.feed, place.feed);
 	CU_ASSERT_STRING_EQUAL(got.store, place.store);
 	CU_ASSERT_TRUE(got.deletes);
@@ -50,8 +56,10 @@ it_is_written_as_specified_and_read_again(void)
 	place = EXPORT_PROGRESS_NOW;
 	buffer_clear(&out, SIZE_MAX);
 	export_progress_encode(&place, &out);
-	CU_ASSERT_TRUE(slice_equal(
-	    buffer_slice(&out), slice_of_string("kvctl 1 - - - - - - 0 ")));
+	CU_ASSERT_TRUE(slice_equal(buffer_slice(&out),
+	    slice_of_string("kvctl 1 0000000000000000 - - - - - 0 ")));
+	/* Release 0.7.0 writes such an owner. */
+	CU_ASSERT_FALSE(export_progress_find_owner(buffer_slice(&out), &owner));
 	CU_ASSERT_TRUE(export_progress_decode(buffer_slice(&out), &got));
 	CU_ASSERT_STRING_EQUAL(got.feed, "");
 	CU_ASSERT_EQUAL(got.since, EXPORT_NOT);

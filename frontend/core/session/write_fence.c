@@ -1,0 +1,208 @@
+#include "frontend/core/session/write_fence.h"
+
+#include "common/engine/command/fence.h"
+#include "common/engine/command/read.h"
+#include "common/engine/command/system_keys.h"
+#include "common/engine/lsm/view/held_entry.h"
+#include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/reader/key_reader.h"
+#include "common/engine/types/hash_fields.h"
+#include "frontend/core/session/session.h"
+
+/* A key of an import, as clients and as the store see it. */
+struct held_key {
+	uint64_t sequence;
+	uint64_t deadline_ms; /* the true one; 0: it is not held */
+	bool has_expired;
+	bool has_expired_field;
+};
+
+static bool
+begin_batch(void *context, bool is_outdated, uint64_t *stamp)
+{
+	struct front *front = context;
+	struct error ignored;
+
+	/* Otherwise no refresh is needed: the sink checks the stamp. */
+	if (UNLIKELY(
+		is_outdated || view_reader_fences(front->reader) != NULL)) {
+		front->is_fresh = false;
+		(void)!front_refresh(front, &ignored);
+	}
+	front->noted_fences = 0;
+	*stamp = fence_stamp(view_reader_fences_sequence(front->reader));
+	return view_reader_fences(front->reader) != NULL;
+}
+
+/* The entry is borrowed until the next lookup. */
+static bool
+find_stored(
+    struct front *front, unsigned database, struct slice key, struct entry *out)
+{
+	struct key_reader keys = {.view = front->reader};
+	bool was_shown = view_reader_show_held(front->reader, true);
+	struct error ignored;
+	bool is_found = false;
+
+	(void)!key_reader_get(&keys, database, key, out, &is_found, &ignored);
+	(void)view_reader_show_held(front->reader, was_shown);
+	key_reader_deinit(&keys);
+	return is_found;
+}
+
+static struct held_key
+find_held(struct front *front, const struct fence *fence, unsigned database,
+    struct slice key)
+{
+	uint64_t now_ms = view_reader_now_ms(front->reader);
+	struct held_key held = {0};
+	struct entry entry;
+
+	if (fence->kind != FENCE_IMPORT ||
+	    !fence_has_key(fence, database, key) ||
+	    !find_stored(front, database, key, &entry))
+		return held;
+	held.sequence = entry.sequence;
+	held.deadline_ms = held_entry_deadline(entry.deadline_ms);
+	held.has_expired = held.deadline_ms != 0 && held.deadline_ms <= now_ms;
+	if (held_entry_has_fields(entry.type, entry.value)) {
+		held.has_expired_field =
+		    hash_first_deadline(entry.value) <= now_ms + FIELD_HOLD_MS;
+		held.has_expired |=
+		    hash_is_expired(entry.value, now_ms + FIELD_HOLD_MS);
+	}
+	return held;
+}
+
+/* A group that does not fit is added when the batch is checked again. */
+static void
+add_to_prelude(struct batch_builder *prelude, const struct command *command)
+{
+	if (batch_builder_add(prelude, command))
+		batch_builder_end_group(prelude);
+}
+
+/*
+ * Returns false if a command must not use a key. `is_copied` says that its
+ * deadline would go to another key, where the import would not restore it.
+ */
+static bool
+admits_use(struct front *front, const struct fence *fence,
+    struct command repair, bool is_copied, struct batch_builder *prelude)
+{
+	const struct held_key held =
+	    find_held(front, fence, repair.database, repair.key);
+	bool is_wrong =
+	    held.has_expired || (is_copied && held.deadline_ms != 0);
+
+	if (!fence_is_open(fence, view_reader_now_ms(front->reader)))
+		return !is_wrong && !held.has_expired_field;
+	if (!is_wrong)
+		return true;
+	repair.op = held.has_expired ? COMMAND_DELETE : COMMAND_EXPIRE;
+	repair.flags = COMMAND_IF_SEQUENCE;
+	repair.sequence = held.sequence;
+	if (!held.has_expired) {
+		repair.flags |= COMMAND_EXPIRY_ABSOLUTE;
+		repair.expiry_ms = (int64_t)held.deadline_ms;
+	}
+	add_to_prelude(prelude, &repair);
+	return true;
+}
+
+/* Checks each key whose value the command depends on. */
+static bool
+admits_reads(struct front *front, const struct fence *fence,
+    const struct command *command, struct batch_builder *prelude)
+{
+	struct command use = {
+	    .database = command->database, .key = command->key};
+	struct slice list = command->value;
+
+	if (!command_reads(command))
+		return true;
+	if (!admits_use(front, fence, use, false, prelude))
+		return false;
+	while (command->op == COMMAND_COMBINE &&
+	    command_list_take(&list, &use.key))
+		if (!admits_use(front, fence, use, false, prelude))
+			return false;
+	use.database = command->source_database;
+	use.key = command->value;
+	return command->op != COMMAND_COPY ||
+	    admits_use(front, fence, use, true, prelude);
+}
+
+/* If the cutover is cancelled, a full resync must not delete the write. */
+static void
+note_write(struct front *front, const struct fence *fence,
+    struct batch_builder *prelude)
+{
+	uint64_t bit = UINT64_C(1)
+	    << (fence - view_reader_fences(front->reader)->fences);
+	struct buffer key = {0};
+	struct entry entry;
+
+	if ((front->noted_fences & bit) != 0)
+		return;
+	front->noted_fences |= bit;
+	fence_written_key(fence, &key);
+	if (!find_stored(front, SYSTEM_DATABASE, buffer_slice(&key), &entry))
+		add_to_prelude(prelude,
+		    &(struct command){.op = COMMAND_PUT,
+			.database = SYSTEM_DATABASE,
+			.key = buffer_slice(&key)});
+	buffer_deinit(&key);
+}
+
+static const char *
+check_command(void *context, const void *owner, const struct command *command,
+    struct batch_builder *prelude)
+{
+	const struct write_waiter *waiter = owner;
+	struct front *front = context;
+	const struct fence_set *fences = view_reader_fences(front->reader);
+
+	if (waiter->passes_fences)
+		return NULL;
+	/* The leader would commit their writes unchecked, so they run here. */
+	if (command->database == SYSTEM_DATABASE &&
+	    slice_equal(command->key, slice_of_string(SCRIPT_BATCH_KEY)))
+		return fence_refusal(fences->fences);
+	FOR_EACH_FENCE(fence, fences)
+	{
+		if (fence_covers(fence, command)) {
+			if (!fence_is_open(
+				fence, view_reader_now_ms(front->reader)))
+				return fence_refusal(fence);
+			note_write(front, fence, prelude);
+		}
+		if (!admits_reads(front, fence, command, prelude))
+			return fence_refusal(fence);
+	}
+	return NULL;
+}
+
+const struct write_screen write_fence_screen = {
+    .begin = begin_batch, .check = check_command};
+
+enum status
+write_fence_check(
+    const struct front *front, const struct command *command, struct error *err)
+{
+	const struct fence_set *fences = view_reader_fences(front->reader);
+
+	FOR_EACH_FENCE(fence, fences)
+	if (fence_covers(fence, command) &&
+	    !fence_is_open(fence, view_reader_now_ms(front->reader)))
+		return error_set(
+		    err, STATUS_READ_ONLY, "%s", fence_refusal(fence));
+	return STATUS_OK;
+}
+
+void
+write_fence_set_import(struct session *session, bool is_import)
+{
+	session->waiter.passes_fences = is_import;
+	(void)view_reader_show_held(session->front->reader, is_import);
+}
