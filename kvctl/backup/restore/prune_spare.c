@@ -52,7 +52,7 @@ apply_retention(struct lineage *lineage,
 		if (!backup->entry.is_stale || lineage->horizon == NULL)
 			current = &verdicts[i];
 	}
-	if (loses_some)
+	if (current != NULL && loses_some)
 		current->is_replacement = true;
 	backup_list_deinit(&list);
 }
