@@ -476,10 +476,13 @@ kvctl_import(const struct kvctl *kvctl)
 	if (code != EXIT_DONE)
 		return code;
 	if (source == FROM_NOTHING)
-		return import_finish_run(kvctl);
+		return kvctl_confirm(kvctl, import_finish_run(kvctl));
 	/* A stream's consumer groups are converted as a whole. */
 	temporary_files_enable_spill();
-	if (source == FROM_LIVE || source == FROM_LOST)
+	if (source == FROM_LOST)
+		return kvctl_confirm(
+		    kvctl, kvctl_import_redis(kvctl, options.path));
+	if (source == FROM_LIVE)
 		return kvctl_import_redis(kvctl, options.path);
 	if (source == FROM_AOF && !import_is_check(kvctl))
 		return import_aof(kvctl, options.path);
