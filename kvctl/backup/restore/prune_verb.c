@@ -356,7 +356,9 @@ kvctl_backup_prune(const struct kvctl *kvctl)
 		enum exit_code code = kvctl_exclude(
 		    kvctl, of_retention, "cannot be combined with --drop");
 
-		return code == EXIT_DONE ? run(kvctl, NULL) : code;
+		return code == EXIT_DONE
+		    ? kvctl_confirm(kvctl, run(kvctl, NULL))
+		    : code;
 	}
 
 	if (backup_options_retention(kvctl->arguments, &retention, &err) !=
@@ -366,5 +368,5 @@ kvctl_backup_prune(const struct kvctl *kvctl)
 		return kvctl_say(EXIT_MISUSED,
 		    "--keep N or --keep-for TIME is required: the number of "
 		    "newest backups to keep, or a duration such as 14d");
-	return run(kvctl, &retention);
+	return kvctl_confirm(kvctl, run(kvctl, &retention));
 }

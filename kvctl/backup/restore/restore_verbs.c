@@ -339,6 +339,9 @@ settle_default(struct run *run)
 	if (names_backup(run)) {
 		request->has_moment = request->is_now = request->is_default =
 		    false;
+		if (arguments_has(run->kvctl->arguments, OPTION_HISTORY))
+			return kvctl_misuse(run->kvctl,
+			    "--history requires --until if a backup is named");
 		return kvctl_exclude(run->kvctl, of_archives,
 		    "requires --until if a backup is named");
 	}
