@@ -59,8 +59,9 @@ list_fences(struct session *session, const struct frame_call *call)
 	struct error err;
 
 	FOR_EACH_FENCE(fence, fences)
-	if (status == STATUS_OK && may_change(session, fence))
-		status = append_listed(call->store, *fence, &list, &err);
+		if (status == STATUS_OK && may_change(session, fence))
+			status =
+			    append_listed(call->store, *fence, &list, &err);
 	if (status == STATUS_OK)
 		frame_reply_bytes(call->out, FRAME_OPCODE_FENCES,
 		    call->request->id, buffer_slice(&list));
@@ -74,8 +75,7 @@ list_fences(struct session *session, const struct frame_call *call)
 static const char *
 find_obstacle(const struct fence_set *fences, const struct fence *fence)
 {
-	FOR_EACH_FENCE(other, fences)
-	{
+	FOR_EACH_FENCE(other, fences) {
 		if (fence_has_same_scope(other, fence))
 			return NULL;
 		if (fence_overlaps(other, fence))
@@ -103,8 +103,8 @@ add_change(const struct frame_call *call, const struct fence *fence)
 	bool has_room;
 
 	FOR_EACH_FENCE(other, fences)
-	if (!fence_has_same_scope(other, fence))
-		fence_encode(other, &value);
+		if (!fence_has_same_scope(other, fence))
+			fence_encode(other, &value);
 	if (call->request->delta != FRAME_FENCE_REMOVE)
 		fence_encode(fence, &value);
 	command.value = buffer_slice(&value);

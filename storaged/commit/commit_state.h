@@ -34,8 +34,7 @@ struct commit {
 	struct apply_store store; /* how `apply` sees the tree */
 	struct recovery_point point; /* see commit_point() */
 	uint64_t opened_sequence; /* of the recovery point at the start */
-	uint64_t
-	    fences_sequence; /* of the entry FENCES_KEY; 0: there is none */
+	uint64_t fences_sequence; /* of FENCES_KEY; 0: there is none */
 	struct changes changes; /* for the feed's listeners */
 	struct bundle bundle; /* of the last entry; kept for its memory */
 	/* More than a single batch has failed: the engine must stop. */

@@ -19,7 +19,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	CHECK(slice_starts_with(slice_of(data, size), buffer_slice(&bytes)));
 	FOR_EACH_FENCE(fence, set)
-	CHECK(fence_has_same_scope(fence, fence));
+		CHECK(fence_has_same_scope(fence, fence));
 	fence_set_close(set);
 	buffer_deinit(&bytes);
 	return 0;

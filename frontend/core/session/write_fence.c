@@ -169,8 +169,7 @@ check_command(void *context, const void *owner, const struct command *command,
 	if (command->database == SYSTEM_DATABASE &&
 	    slice_equal(command->key, slice_of_string(SCRIPT_BATCH_KEY)))
 		return fence_refusal(fences->fences);
-	FOR_EACH_FENCE(fence, fences)
-	{
+	FOR_EACH_FENCE(fence, fences) {
 		if (fence_covers(fence, command)) {
 			if (!fence_is_open(
 				fence, view_reader_now_ms(front->reader)))
@@ -193,10 +192,10 @@ write_fence_check(
 	const struct fence_set *fences = view_reader_fences(front->reader);
 
 	FOR_EACH_FENCE(fence, fences)
-	if (fence_covers(fence, command) &&
-	    !fence_is_open(fence, view_reader_now_ms(front->reader)))
-		return error_set(
-		    err, STATUS_READ_ONLY, "%s", fence_refusal(fence));
+		if (fence_covers(fence, command) &&
+		    !fence_is_open(fence, view_reader_now_ms(front->reader)))
+			return error_set(
+			    err, STATUS_READ_ONLY, "%s", fence_refusal(fence));
 	return STATUS_OK;
 }
 

@@ -236,13 +236,13 @@ write_migrations(struct telling *telling)
 	(void)!front_refresh(front, &ignored);
 	fences = view_reader_fences(front->reader);
 	FOR_EACH_FENCE(fence, fences)
-	buffer_printf(&telling->text,
-	    "migration%td:state=%s,first_db=%u,last_db=%u,keys=%s\r\n",
-	    fence - fences->fences,
-	    fence_state(fence, view_reader_now_ms(front->reader)),
-	    fence->first_database, fence->last_database,
-	    fence->keys.start.size + fence->keys.end.size > 0 ? "range"
-							      : "all");
+		buffer_printf(&telling->text,
+		    "migration%td:state=%s,first_db=%u,last_db=%u,keys=%s\r\n",
+		    fence - fences->fences,
+		    fence_state(fence, view_reader_now_ms(front->reader)),
+		    fence->first_database, fence->last_database,
+		    fence->keys.start.size + fence->keys.end.size > 0 ? "range"
+								      : "all");
 }
 
 static void

@@ -162,9 +162,9 @@ add_migration(struct front *front, json_t *facts)
 	(void)!front_refresh(front, &ignored);
 	fences = view_reader_fences(front->reader);
 	FOR_EACH_FENCE(fence, fences)
-	if (!fence_is_open(fence, view_reader_now_ms(front->reader)))
-		json_object_set_new(
-		    facts, "migration", json_string(fence_refusal(fence)));
+		if (!fence_is_open(fence, view_reader_now_ms(front->reader)))
+			json_object_set_new(facts, "migration",
+			    json_string(fence_refusal(fence)));
 }
 
 static void

@@ -27,10 +27,10 @@ is_imported(const struct fence_set *fences, const struct key_spaces *spaces,
 	if (database < 0 || database >= (int)SYSTEM_DATABASE)
 		return false;
 	FOR_EACH_FENCE(fence, fences)
-	if (fence->kind == FENCE_IMPORT &&
-	    fence_has_key(fence, (unsigned)database,
-		key_space_strip(spaces, (unsigned)database, stored)))
-		return true;
+		if (fence->kind == FENCE_IMPORT &&
+		    fence_has_key(fence, (unsigned)database,
+			key_space_strip(spaces, (unsigned)database, stored)))
+			return true;
 	return false;
 }
 
