@@ -81,13 +81,13 @@ misspelled_variable_is_refused(void)
 static void
 unrelated_variables_are_not_refused(void)
 {
+	char long_name[] = "KVSTORE_A_NAME_THAT_IS_LONGER_THAN_THE_NAME_OF_ANY_"
+			   "SETTING_COULD_EVER_BE_BY_A_WIDE_MARGIN=1";
 	char *environment[] = {"KVSTORE_PORT=9090", "KVSTORE_HOST=a",
 	    "KVSTORE_URL=redis://a", "KVSTORE_VERSION=1", "KVSTORE_IMAGE=a",
 	    "KVSTORE_HTTP_PORT=8080", "KVSTORE_TLS_CA=ca.pem", "KVSTORE_DB=1",
 	    "KVSTORE_=1", "KVSTORE_PASWORD=", "OTHER_KVSTORE_PASWORD=a",
-	    "KVSTORE_A_NAME_THAT_IS_LONGER_THAN_THE_NAME_OF_ANY_SETTING_COULD_"
-	    "EVER_BE_BY_A_WIDE_MARGIN=1",
-	    NULL};
+	    long_name, NULL};
 	struct error err;
 
 	ASSERT_OK(environment_check_names(environment, &err), &err);
