@@ -124,11 +124,18 @@ class Silence(Fixture):
             os.kill(pid, signal.SIGSTOP)
         # A node that resumed would act on the requests that it has queued.
         self.test.addCleanup(node.wait)
-        self.test.addCleanup(node.process.kill)
+        self.test.addCleanup(self.kill, pids)
         node.wait_for(lambda: all(state_of(pid) == "T" for pid in pids))
         server = self.test.enterContext(
             socket.create_server(("127.0.0.1", 0), backlog=1024))
         self.bucket = "http://127.0.0.1:%d" % server.getsockname()[1]
+
+    @staticmethod
+    def kill(pids: set[int]) -> None:
+        """The stopped log process would outlive its supervisor."""
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
 
 
 def has_given_up(run: Run) -> bool:
