@@ -515,6 +515,9 @@ on_end_check(void *context)
 	    adoption_is_over(front->adoption) &&
 	    (front->role->has_no_store ||
 		write_client_is_idle(front->write_client))) {
+		/* Either timer may be due in this same turn. */
+		loop_timer_stop(front->end_timer);
+		loop_timer_stop(front->drain_timer);
 		front_pass_finish(front);
 		worker_stopped(front->worker);
 		return;
