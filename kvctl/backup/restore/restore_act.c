@@ -42,18 +42,17 @@ restore_act_advise(const struct restore_act *act)
 			   "name from kvctl backup list");
 }
 
-/* The node may have kept its archive elsewhere. */
-static void
-warn_of_absent_archive(
-    const struct restore_act *act, const struct restore_source *source)
+/* Refuses a default restore that would omit an archive which is elsewhere. */
+static enum status
+check_archive_is_present(const struct restore_act *act,
+    const struct restore_source *source, struct error *err)
 {
-	if (act->is_default && !act->plan->has_moment &&
-	    !act->plan->is_deployment && !branch_has_archive(source->branch) &&
-	    source->backup->provenance.interval_ms > 0)
-		kvctl_warn(
-		    "the node had an archive, which is not beside backup %s; "
-		    "to include its later writes, add --archive DIR",
-		    source->backup->entry.name);
+	if (!act->is_default || !restore_plan_omits_archive(act->plan, source))
+		return STATUS_OK;
+	return error_set(err, STATUS_NOT_FOUND,
+	    "the node's archive is not beside its backups; add --archive DIR, "
+	    "or do without the later writes by restoring %.110s/%s",
+	    source->backup->place->url, source->backup->entry.name);
 }
 
 /* A later write in the archive proves that it has all before the moment. */
@@ -125,6 +124,8 @@ roll_forward(const struct restore_act *act, const struct restore_source *source,
 	if (!is_unreached(act, &rolled)) {
 		print_rolled(act, source->backup->entry.name, &rolled);
 		note_end(act, source, &rolled);
+		if (source->backup->entry.is_stale && rolled.batch_count == 0)
+			backup_report_stale();
 		return STATUS_OK;
 	}
 	/* The same command would fail again, so nothing is kept for it. */
@@ -191,8 +192,11 @@ restore_act_verify(
     const struct restore_act *act, const struct restore_source *source)
 {
 	enum exit_code code;
+	struct error err;
 
-	warn_of_absent_archive(act, source);
+	/* The backup itself is verified all the same. */
+	if (check_archive_is_present(act, source, &err) != STATUS_OK)
+		kvctl_warn("%s", err.text);
 	if (!act->plan->has_moment || source->backup->entry.is_closed)
 		return verify_backup(act, source->backup);
 	if (!act->is_default) {
@@ -236,8 +240,8 @@ restore_act_fill(const struct restore_act *act,
 
 	if (source->backup->entry.is_closed)
 		return error_copy(err, &source->backup->problem);
-	warn_of_absent_archive(act, source);
-	if (owner_give(target, has_owner ? place->url : NULL, err) !=
+	if (check_archive_is_present(act, source, err) != STATUS_OK ||
+	    owner_give(target, has_owner ? place->url : NULL, err) !=
 		STATUS_OK ||
 	    (!survey_url_is_in(place->url, target) &&
 		restore_store_sweep(&store, err) != STATUS_OK) ||

@@ -140,7 +140,8 @@ avoid_damaged_store(const struct restore_offers *offers, struct draft *draft,
 			draft->loss = lack;
 		return backup != NULL;
 	}
-	if (!plan->has_moment && backup->entry.is_stale) {
+	if ((!plan->has_moment && backup->entry.is_stale) ||
+	    restore_plan_omits_archive(plan, source)) {
 		name_backup(offers, draft, backup);
 		return true;
 	}

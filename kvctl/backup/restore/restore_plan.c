@@ -502,6 +502,15 @@ restore_plan_find_all(struct survey *survey, struct branch_list *out)
 	restore_plan_deinit(&plan);
 }
 
+bool
+restore_plan_omits_archive(
+    const struct restore_plan *plan, const struct restore_source *source)
+{
+	return !plan->has_moment && !plan->is_deployment &&
+	    !branch_has_archive(source->branch) &&
+	    source->backup->provenance.interval_ms > 0;
+}
+
 void
 restore_plan_deinit(struct restore_plan *plan)
 {

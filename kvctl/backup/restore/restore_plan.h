@@ -79,6 +79,13 @@ void restore_plan_find_all(struct survey *survey, struct branch_list *out);
 bool restore_plan_is_rival_set(
     const struct survey *survey, const struct survey_set *set);
 
+/*
+ * Returns true if the plan takes a single store's backup alone, although its
+ * node kept an archive, which is not in the survey.
+ */
+bool restore_plan_omits_archive(
+    const struct restore_plan *plan, const struct restore_source *source);
+
 void restore_plan_deinit(struct restore_plan *plan);
 
 #endif
