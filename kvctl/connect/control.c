@@ -60,6 +60,14 @@ check_runtime_owner(
 	return status;
 }
 
+const char *
+control_default_directory(void)
+{
+	const char *directory = getenv("KVSTORE_DATA_DIR");
+
+	return directory != NULL && directory[0] != '\0' ? directory : "./data";
+}
+
 enum status
 control_read_runtime(
     const char *directory, char path[PATH_BYTES_MAX], struct error *err)
@@ -75,7 +83,7 @@ control_find_runtime(
 {
 	const char *directory = kvctl->data_dir != NULL
 	    ? kvctl->data_dir
-	    : CONTROL_DATA_DIR_DEFAULT;
+	    : control_default_directory();
 	enum status status = STATUS_NOT_FOUND;
 
 	if (strlen(directory) > PATH_BYTES_MAX / 2)
@@ -119,7 +127,7 @@ control_data_directory(const struct kvctl *kvctl, const char *runtime)
 		return kvctl->data_dir;
 	return strcmp(runtime, CONTROL_RUNTIME_DIR_SYSTEM) == 0
 	    ? CONTROL_DATA_DIR_SYSTEM
-	    : CONTROL_DATA_DIR_DEFAULT;
+	    : control_default_directory();
 }
 
 enum status

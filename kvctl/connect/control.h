@@ -18,12 +18,14 @@
 #define CONTROL_OPERATOR_WORKER "tcp-0"
 #define CONTROL_OPERATOR_SOCKET CONTROL_OPERATOR_WORKER ".sock"
 
-#define CONTROL_DATA_DIR_DEFAULT "data"
 /* The installed service's directories. */
 #define CONTROL_DATA_DIR_SYSTEM "/var/lib/kvstore"
 #define CONTROL_RUNTIME_DIR_SYSTEM "/run/kvstore"
 
 struct kvctl;
+
+/* Returns the data directory of a server that is started here without flags. */
+const char *control_default_directory(void);
 
 /*
  * Puts the runtime directory of a data directory into `path`. NOT_FOUND: no

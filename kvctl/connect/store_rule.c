@@ -23,7 +23,7 @@
 
 /* The node in ./data, or the installed service. */
 struct candidate {
-	const char *name;
+	char name[PATH_BYTES_MAX];
 	bool exists;
 	bool is_stopped;
 	bool qualifies; /* it runs, and this user may operate it */
@@ -74,10 +74,11 @@ examine_directory(const struct kvctl *kvctl, struct candidate *candidate)
 {
 	struct error ignored;
 	enum status status = control_read_runtime(
-	    CONTROL_DATA_DIR_DEFAULT, candidate->node.runtime, &ignored);
+	    control_default_directory(), candidate->node.runtime, &ignored);
 
-	candidate->name = "the node in ./" CONTROL_DATA_DIR_DEFAULT;
-	candidate->node.directory = CONTROL_DATA_DIR_DEFAULT;
+	candidate->node.directory = control_default_directory();
+	snprintf(candidate->name, sizeof(candidate->name), "the node in %s",
+	    candidate->node.directory);
 	candidate->exists = status == STATUS_OK || status == STATUS_UNAVAILABLE;
 	candidate->is_stopped = status == STATUS_UNAVAILABLE;
 	if (status == STATUS_OK)
@@ -89,7 +90,8 @@ examine_service(const struct kvctl *kvctl, struct candidate *candidate)
 {
 	struct local_node *node = &candidate->node;
 
-	candidate->name = "the installed service";
+	snprintf(
+	    candidate->name, sizeof(candidate->name), "the installed service");
 	candidate->exists = path_exists(CONTROL_RUNTIME_DIR_SYSTEM) ||
 	    path_exists(CONTROL_DATA_DIR_SYSTEM);
 	snprintf(node->runtime, PATH_BYTES_MAX, CONTROL_RUNTIME_DIR_SYSTEM);
@@ -276,6 +278,25 @@ apply_options(const struct kvctl *kvctl)
 	return endpoints != NULL || kvctl->data_dir != NULL;
 }
 
+/* The variables for TLS and buckets begin with KVCTL_, which invites this. */
+static enum status
+check_variables(struct error *err)
+{
+	static const char *const slips[] = {
+	    "KVCTL_ENDPOINT", "KVCTL_ENDPOINTS", "KVCTL_DATA_DIR"};
+
+	for (size_t i = 0; i < sizeof(slips) / sizeof(slips[0]); i++) {
+		const char *value = getenv(slips[i]);
+
+		if (value != NULL && value[0] != '\0')
+			return error_set(err, STATUS_INVALID,
+			    "%s is not a setting; " CLIENT_ENDPOINT_VARIABLE
+			    " or KVSTORE_DATA_DIR chooses the store",
+			    slips[i]);
+	}
+	return environment_check_names(environ, err);
+}
+
 enum exit_code
 store_rule_apply(const struct kvctl *kvctl)
 {
@@ -285,7 +306,7 @@ store_rule_apply(const struct kvctl *kvctl)
 
 	if (store_rule_use(kvctl->verb) == STORE_UNUSED)
 		return EXIT_DONE;
-	if (environment_check_names(environ, &err) != STATUS_OK)
+	if (check_variables(&err) != STATUS_OK)
 		return kvctl_say(EXIT_MISUSED, "%s", err.text);
 	if (apply_options(kvctl))
 		return EXIT_DONE;
