@@ -194,13 +194,16 @@ import_reader_has_whole_store(const struct import_reader *reader)
 	return reader->rdb != NULL || reader->json.has_whole_store;
 }
 
-/* Whether the line begins with the name of a command, and a blank. */
+/* Returns true if the first word of the first line is the name of a command. */
 static bool
-begins_with_command(struct slice line)
+begins_with_command(struct slice text)
 {
+	struct slice line;
 	struct slice name;
 
-	return text_cut(&line, ' ', &name) && import_command_find(name) >= 0;
+	(void)text_cut_line(&text, &line);
+	(void)text_cut(&line, ' ', &name);
+	return import_command_find(name) >= 0;
 }
 
 /* Returns UNKNOWN if there is only whitespace, or if more text must come. */

@@ -199,6 +199,12 @@ plan_replacement(const struct import_options *options,
 
 	if (!has_option(options, OPTION_REPLACE))
 		return EXIT_DONE;
+	if (counts->written + counts->skipped + counts->expired == 0 &&
+	    !counts->has_whole_store && !has_option(options, OPTION_PARTIAL))
+		return kvctl_say(EXIT_REFUSED,
+		    "%s has no key to import, so --replace would only delete; "
+		    "if nothing is missing, --partial accepts that",
+		    import_shown_path(options));
 	if (has_option(options, OPTION_DB))
 		replacement->database = options->kvctl->database;
 	replacement->last_database = counts->last_database;
