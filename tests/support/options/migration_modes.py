@@ -102,6 +102,8 @@ class Sources(Fixture):
         pass
 
     def reset(self) -> None:
+        if b"migration0" in self.clients[0].call("INFO", "replication"):
+            self.kvctl("import --finish" + NODE)
         for client in self.clients:
             client.call("FLUSHALL")
             client.call("FUNCTION", "FLUSH")
