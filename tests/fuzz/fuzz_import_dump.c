@@ -18,7 +18,7 @@ create_consul(void)
 {
 	struct import_dump *reader = create_etcd();
 
-	reader->is_consul = true;
+	reader->is_consul = reader->skips_sessions = true;
 	return reader;
 }
 

@@ -245,6 +245,15 @@ review_key(struct import_dump *dump, const struct record *record,
 		    dump->is_consul ? "belongs to a session" : "has a lease");
 		return IMPORT_BROKEN;
 	}
+	if (dump->is_consul && !record->shows_session &&
+	    !dump->skips_sessions) {
+		error_set(err, STATUS_CONFLICT,
+		    "consul kv export does not show which keys belong to a "
+		    "session, and those would become permanent; import the "
+		    "output of Consul's /v1/kv/?recurse instead, or accept "
+		    "that with --skip SESSIONS");
+		return IMPORT_BROKEN;
+	}
 	if (is_set(record->flags) && !dump->skips_flags) {
 		error_set(err, STATUS_CONFLICT,
 		    "the key %.*s has flags, which a node cannot store; --skip "
@@ -253,7 +262,6 @@ review_key(struct import_dump *dump, const struct record *record,
 		return IMPORT_BROKEN;
 	}
 	dump->flagged += is_set(record->flags);
-	dump->hides_sessions |= dump->is_consul && !record->shows_session;
 	return IMPORT_ITEM;
 }
 

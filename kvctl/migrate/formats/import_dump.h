@@ -3,7 +3,8 @@
  * export`, one key at a time, so that a dump may be larger than memory.
  *
  * Failure  BROKEN with CONFLICT: the dump is intact, but a key has a lease or
- *          flags, which a node cannot store, and --skip does not accept that.
+ *          flags, which a node cannot store, or may have a session that the dump
+ *          does not show, and --skip does not accept that.
  */
 #ifndef KVCTL_MIGRATE_FORMATS_IMPORT_DUMP_H
 #define KVCTL_MIGRATE_FORMATS_IMPORT_DUMP_H
@@ -17,6 +18,7 @@ struct import_dump {
 	bool is_consul;
 	bool skips_leased; /* such keys are left out */
 	bool skips_flags; /* keys are imported without them */
+	bool skips_sessions; /* that the dump does not show */
 	bool is_partial; /* the dump may lack keys or values */
 	/* Selects the keys whose lease and flags matter. NULL: all. */
 	bool (*has_key)(const void *context, uint64_t database,
@@ -25,7 +27,6 @@ struct import_dump {
 
 	uint64_t leased; /* keys that were left out */
 	uint64_t flagged; /* keys whose flags were dropped */
-	bool hides_sessions; /* a key of Consul's may have had one */
 
 	enum {
 		DUMP_OUTSIDE,

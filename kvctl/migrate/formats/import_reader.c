@@ -134,6 +134,8 @@ import_reader_open(const char *path,
 		command_names_have(options->skipped, slice_of_string("LEASED")),
 	    .skips_flags =
 		command_names_have(options->skipped, slice_of_string("FLAGS")),
+	    .skips_sessions = command_names_have(
+		options->skipped, slice_of_string("SESSIONS")),
 	    .is_partial = options->is_partial,
 	    .has_key = options->rdb.has_key,
 	    .context = options->rdb.context};

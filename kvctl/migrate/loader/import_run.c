@@ -495,11 +495,6 @@ report_remarks(const struct import *import)
 		    "%" PRIu64 " leased keys are left out", dump->leased);
 	if (dump->flagged > 0)
 		kvctl_note("%" PRIu64 " keys lose their flags", dump->flagged);
-	if (dump->hides_sessions)
-		kvctl_warn("consul kv export does not show sessions, so a key "
-			   "that one has acquired without the flags of consul "
-			   "lock becomes permanent; the output of "
-			   "/v1/kv/?recurse shows them, and imports too");
 	if (title_rows > 0)
 		kvctl_note("%u rows above the header count as a title, and are "
 			   "not imported",

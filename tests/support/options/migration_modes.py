@@ -87,7 +87,7 @@ class Sources(Fixture):
                  **self.extras("lease")} for key, value in pairs],
             "count": len(pairs)}) + "\n")
         self.write("keys.consul", json.dumps([
-            {"key": key, "flags": 0, "value": encode(value),
+            {"key": key, "flags": 0, "LockIndex": 0, "value": encode(value),
              **self.extras("flags")} for key, value in pairs], indent=1) + "\n")
         for name in os.listdir(self.folder):
             path = shutil.copy(os.path.join(self.folder, name),
