@@ -5,6 +5,7 @@
 #define COMMON_OS_REPLACED_NAME_H
 
 #include <stdio.h>
+#include <string.h>
 
 #include "common/os/path.h"
 
@@ -20,6 +21,21 @@ replaced_name_find(char out[PATH_BYTES_MAX], const char *path)
 		snprintf(
 		    out, PATH_BYTES_MAX, REPLACED_NAME_FORMAT, path, number++);
 	while (path_exists(out));
+}
+
+/* Writes the newest PATH.replaced-N, or PATH if there is none. */
+static inline void
+replaced_name_find_last(char out[PATH_BYTES_MAX], const char *path)
+{
+	char next[PATH_BYTES_MAX];
+	unsigned number = 1;
+
+	snprintf(next, sizeof(next), "%s", path);
+	do {
+		memcpy(out, next, sizeof(next));
+		snprintf(
+		    next, sizeof(next), REPLACED_NAME_FORMAT, path, number++);
+	} while (path_exists(next));
 }
 
 #endif

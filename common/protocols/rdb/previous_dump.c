@@ -69,10 +69,14 @@ free_header(struct header *header)
 bool
 previous_dump_is_for_valkey(const char *path, bool fallback)
 {
-	struct header *header = read_header(path);
-	struct slice writer = buffer_slice(&header->rdb.writer);
 	bool is_for_valkey = fallback;
+	char kept[PATH_BYTES_MAX];
+	struct header *header;
+	struct slice writer;
 
+	replaced_name_find_last(kept, path);
+	header = read_header(has_contents(path) ? path : kept);
+	writer = buffer_slice(&header->rdb.writer);
 	if (writer.size > 0)
 		is_for_valkey =
 		    slice_starts_with(writer, slice_of_string("valkey"));

@@ -10,7 +10,10 @@
 
 #include "common/base/status.h"
 
-/* Returns `fallback` if the file does not show which server it is for. */
+/*
+ * Returns `fallback` if the file does not show which server it is for. Without
+ * a file, reads the last one that was renamed.
+ */
 bool previous_dump_is_for_valkey(const char *path, bool fallback);
 
 /*
