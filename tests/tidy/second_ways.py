@@ -25,15 +25,25 @@ OTHER_SLEEP = re.compile(
     r"(?<![\w.>])((clock_)?nanosleep|(thrd_|nng_m)?sleep)\((?!\))"
     r"|\bpoll\(\s*NULL|\bselect\(\s*0,")
 WORKER_HEADER = re.compile(r'^#include "(workers/\w+/)', re.M)
+KVCTL_LABEL = re.compile(
+    r'("|\\n)(kvctl: |%s: )?(warning|note|incomplete): ', re.I)
+# The three functions themselves, and their comments.
+KVCTL_OWN_LABEL = re.compile(r'(\tsay\(|Writes )$')
 
 
 def findings(path: str, text: str) -> Iterator[tuple[int, str]]:
     """Yields an offset in the text, and what is wrong there."""
     is_test = path.startswith("tests/")
+    is_kvctl = path.startswith("kvctl/")
     if path not in OLDER_FILES and path != "common/os/sleep.h":
         for pattern in [USLEEP] if is_test else [USLEEP, OTHER_SLEEP]:
             for match in pattern.finditer(text):
                 yield match.start(), "use common/os/sleep.h"
+    for match in KVCTL_LABEL.finditer(text) if is_kvctl else ():
+        if not (path.startswith("kvctl/cli/kvctl.") and
+                KVCTL_OWN_LABEL.search(text[:match.start()])):
+            yield match.start(), \
+                "use kvctl_note(), kvctl_warn() or kvctl_shortfall()"
     for match in () if is_test else WORKER_HEADER.finditer(text):
         if not path.startswith(match[1]):
             yield match.start(), "move the shared code out of " + match[1]
