@@ -101,7 +101,7 @@ announce_if_serving(struct companion *companion)
 		return;
 	companion->is_announced = true;
 	open_listener(companion);
-	stale_files_rename(&options->stale_files, options->store);
+	stale_files_replace(&options->stale_files, options->store);
 	if (options->pid_file[0] != '\0')
 		write_pid_file(companion);
 	/* Testcontainers for Go also waits for the asterisk. */

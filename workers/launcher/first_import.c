@@ -22,6 +22,11 @@
 #define TEMPORARY_STORE "kvstore.importing"
 #define TEMPORARY_EXPORT TEMPORARY_STORE "/comparison.rdb"
 
+/* Exit codes that say nothing about the file. */
+#define KVCTL_UNREACHABLE 3
+#define KVCTL_OUTCOME_UNKNOWN 4
+#define KILLED_BY_SIGNAL 128
+
 static _Noreturn void
 exec_kvctl(const char *const *arguments, const char *input, const char *output)
 {
@@ -39,8 +44,8 @@ exec_kvctl(const char *const *arguments, const char *input, const char *output)
 }
 
 /*
- * `input` and `output` may be NULL. Returns CORRUPT for any exit code but 0,
- * including that of a result that is merely incomplete.
+ * `input` and `output` may be NULL. Returns UNAVAILABLE if kvctl was killed or
+ * lost the node, and CORRUPT for a refusal or an incomplete result.
  */
 static enum status
 run_kvctl(const char *const *arguments, const char *input, const char *output,
@@ -57,6 +62,12 @@ run_kvctl(const char *const *arguments, const char *input, const char *output,
 		(void)process_stop(pid, SIGKILL);
 		return error_set(err, STATUS_SHUTDOWN, "interrupted");
 	}
+	if (exit_code == KVCTL_UNREACHABLE ||
+	    exit_code == KVCTL_OUTCOME_UNKNOWN || exit_code > KILLED_BY_SIGNAL)
+		return error_set(err, STATUS_UNAVAILABLE,
+		    "the import broke off with the exit code %d, as when "
+		    "memory is short; the next start repeats it",
+		    exit_code);
 	return exit_code == 0
 	    ? STATUS_OK
 	    : error_set(err, STATUS_CORRUPT, "kvctl exited with %d", exit_code);
@@ -77,9 +88,9 @@ import_file(
 	if (status != STATUS_CORRUPT)
 		return status;
 	return error_set(err, STATUS_CORRUPT,
-	    "%.60s cannot be imported completely, as reported above. Repair "
-	    "it, or set KVSTORE_IMPORT=no to start empty, and run 'kvctl "
-	    "import' yourself",
+	    "%.60s cannot be imported completely, as reported above. Remove "
+	    "the cause, or set KVSTORE_IMPORT=no to start empty, and run "
+	    "'kvctl import' with your own options",
 	    import->path);
 }
 

@@ -7,6 +7,7 @@
  *             read, and an existing store is renamed, not deleted.
  * Failure     STATUS_CORRUPT: the file cannot be imported without a loss.
  *             STATUS_CONFLICT: its data differs from that of `expected_rdb`.
+ *             STATUS_UNAVAILABLE: the import broke off, and may be repeated.
  *             STATUS_SHUTDOWN: SIGTERM or SIGINT has arrived.
  */
 #ifndef WORKERS_LAUNCHER_FIRST_IMPORT_H

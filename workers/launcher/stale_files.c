@@ -7,6 +7,7 @@
 #include "common/os/file.h"
 #include "common/os/replaced_name.h"
 #include "common/protocols/rdb/previous_dump.h"
+#include "common/protocols/rdb/redis_guard.h"
 #include "common/protocols/workers/save_state.h"
 #include "common/store/store_identity.h"
 #include "workers/launcher/file_digest.h"
@@ -39,20 +40,23 @@ stale_files_find(const struct translation *translation, struct stale_files *out)
 {
 	struct source sources[SOURCE_KINDS];
 
+	redis_files_find(translation, sources);
+	if (translation->saving != SAVING_DISABLED)
+		snprintf(
+		    out->rdb, sizeof(out->rdb), "%s", translation->rdb_name);
+	if (translation->prefers_aof || sources[SOURCE_AOF].path != NULL) {
+		snprintf(out->aof_directory, sizeof(out->aof_directory), "%s",
+		    translation->aof_directory_name);
+		snprintf(
+		    out->aof, sizeof(out->aof), "%s", translation->aof_name);
+	}
 	/* The operator may be about to import them. */
 	if (translation_disables_import(translation))
 		return;
-	redis_files_find(translation, sources);
-	if (translation->saving != SAVING_DISABLED &&
-	    is_regular_file(translation->rdb_name))
-		snprintf(
-		    out->rdb, sizeof(out->rdb), "%s", translation->rdb_name);
-	if (sources[SOURCE_AOF].path == translation->aof_directory_name)
-		snprintf(out->aof_directory, sizeof(out->aof_directory), "%s",
-		    translation->aof_directory_name);
-	if (is_regular_file(translation->aof_name))
-		snprintf(
-		    out->aof, sizeof(out->aof), "%s", translation->aof_name);
+	out->renames_rdb = is_regular_file(out->rdb);
+	out->renames_aof_directory =
+	    sources[SOURCE_AOF].path == translation->aof_directory_name;
+	out->renames_aof = is_regular_file(out->aof);
 }
 
 static void
@@ -63,8 +67,6 @@ rename_file(const char *name)
 	char kept[PATH_BYTES_MAX];
 	struct error err;
 
-	if (name[0] == '\0')
-		return;
 	replaced_name_find(kept, name);
 	path_around(directory, name);
 	if (path_rename(fs, name, kept, &err) != STATUS_OK ||
@@ -80,12 +82,37 @@ rename_file(const char *name)
 		    name, kept);
 }
 
+static void
+guard_name(const char *name, const char *export_name)
+{
+	char directory[PATH_BYTES_MAX];
+	struct error err;
+
+	if (name[0] == '\0' || path_exists(name) ||
+	    redis_guard_awaits(name, export_name))
+		return;
+	path_around(directory, name);
+	if (redis_guard_create(name, export_name, &err) != STATUS_OK ||
+	    directory_sync(file_system_real(), directory, &err) != STATUS_OK)
+		log_event(LOG_ERROR, "guard_not_created",
+		    "file=%s reason=\"%s\" text=\"Redis would start empty on "
+		    "this volume; export the data before you return to it\"",
+		    name, err.text);
+}
+
 void
-stale_files_rename(const struct stale_files *files, const char *store)
+stale_files_replace(const struct stale_files *files, const char *store)
 {
 	/* A client may have saved already. */
-	if (!is_own_dump(files->rdb, store))
+	if (files->renames_rdb && !is_own_dump(files->rdb, store))
 		rename_file(files->rdb);
-	rename_file(files->aof_directory);
-	rename_file(files->aof);
+	guard_name(files->rdb, files->rdb);
+	if (files->renames_aof_directory)
+		rename_file(files->aof_directory);
+	if (files->renames_aof)
+		rename_file(files->aof);
+	/* Redis 7 needs the directory, also to load a single file. */
+	if (!path_exists(files->aof))
+		guard_name(files->aof_directory, files->aof);
+	guard_name(files->aof, files->aof);
 }

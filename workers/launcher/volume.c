@@ -8,6 +8,7 @@
 #include "common/codec/hex.h"
 #include "common/protocols/workers/save_state.h"
 #include "common/log/log.h"
+#include "common/protocols/rdb/redis_guard.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
 #include "workers/launcher/file_digest.h"
@@ -142,6 +143,20 @@ refuse_differing_files(const struct volume *volume, struct error *err)
 	return refuse_start(&text, err);
 }
 
+static void
+offer_other_file(const struct volume *volume, enum source_kind failed)
+{
+	struct buffer text = {0};
+
+	describe_imports(volume,
+	    (const bool[]){failed != SOURCE_RDB, failed != SOURCE_AOF}, &text);
+	log_event(LOG_ERROR, "import_incomplete",
+	    "text=\"The volume has another file, which may lack newer "
+	    "writes.%.*s\"",
+	    (int)buffer_size(&text), (const char *)text.data);
+	buffer_deinit(&text);
+}
+
 /* Imports the source `kind`; with SOURCE_KINDS, the one that is current. */
 static enum status
 import_source(struct volume *volume, enum source_kind kind, struct error *err)
@@ -186,6 +201,8 @@ import_source(struct volume *volume, enum source_kind kind, struct error *err)
 	    (status == STATUS_CONFLICT ||
 		(status == STATUS_CORRUPT && volume->preferred == SOURCE_RDB)))
 		return refuse_differing_files(volume, err);
+	if (status == STATUS_CORRUPT && has_both)
+		offer_other_file(volume, kind);
 	return status;
 }
 
@@ -357,6 +374,27 @@ check_store(struct volume *volume, struct error *err)
 	    : refuse_changed_files(volume, is_changed, err);
 }
 
+/* A job that copies links, as tar does, may have taken a guard for the data. */
+static enum status
+start_without_files(struct volume *volume, struct error *err)
+{
+	const struct translation *translation = volume->translation;
+	const char *const guards[][2] = {
+	    {translation->rdb_name, translation->rdb_name},
+	    {translation->aof_directory_name, translation->aof_name},
+	    {translation->aof_name, translation->aof_name}};
+
+	for (size_t i = 0; i < sizeof(guards) / sizeof(guards[0]); i++)
+		if (!translation_disables_import(translation) &&
+		    redis_guard_awaits(guards[i][0], guards[i][1]))
+			return error_set(err, STATUS_INVALID,
+			    "%.60s is only a link, and the store %s that had "
+			    "the data is missing; restore it, or delete the "
+			    "link to start empty",
+			    guards[i][0], volume->store);
+	return create_empty_store(volume, err);
+}
+
 static enum status
 create_store(struct volume *volume, struct error *err)
 {
@@ -516,7 +554,7 @@ volume_prepare(const struct translation *translation, const char *store,
 	if (!has_store)
 		return has_unknown_file(&volume)
 		    ? run_loading_step(&volume, create_store, err)
-		    : create_empty_store(&volume, err);
+		    : start_without_files(&volume, err);
 	if (!has_unknown_file(&volume)) {
 		log_skipped_files(&volume);
 		if (!record->is_stored)

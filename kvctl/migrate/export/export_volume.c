@@ -5,6 +5,7 @@
 #include "common/os/file_tree.h"
 #include "common/os/owner.h"
 #include "common/os/path.h"
+#include "common/protocols/rdb/redis_guard.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
 #include "kvctl/migrate/formats/aof_files.h"
@@ -26,11 +27,32 @@ find_aof(const char *directory, const struct name_list *list, const char *own)
 		const char *name = list->names[i];
 
 		path_join(path, directory, name);
-		if (strcmp(name, own) != 0 && !path_ends_with(name, ".old") &&
+		if (strcmp(name, own) != 0 && path_exists(path) &&
+		    !path_ends_with(name, ".old") &&
 		    (path_ends_with(name, ".aof") || aof_files_is(path)))
 			return name;
 	}
 	return NULL;
+}
+
+/* The export has replaced its own guard, but not that of an AOF's directory. */
+static void
+remove_guards(
+    const char *directory, const struct name_list *list, const char *own)
+{
+	struct file_system *fs = file_system_real();
+	char path[PATH_BYTES_MAX];
+	struct error err;
+
+	for (size_t i = 0; i < list->count; i++) {
+		path_join(path, directory, list->names[i]);
+		if (redis_guard_awaits(path, own) &&
+		    (path_remove(fs, path, &err) != STATUS_OK ||
+			directory_sync(fs, directory, &err) != STATUS_OK))
+			kvctl_shortfall("Redis cannot start until you remove "
+					"the link %s: %s",
+			    path, err.text);
+	}
 }
 
 void
@@ -60,8 +82,10 @@ export_volume_hand_over(const char *path)
 		kvctl_shortfall("cannot give the file to the volume's owner, "
 				"so Redis may be unable to read it: %s",
 		    err.text);
-	if (name_list_read(directory, &list, &err) == STATUS_OK)
+	if (name_list_read(directory, &list, &err) == STATUS_OK) {
+		remove_guards(directory, &list, name);
 		aof = find_aof(directory, &list, name);
+	}
 	if (aof != NULL)
 		kvctl_warn(
 		    "with 'appendonly yes', Redis loads the old AOF "

@@ -6,8 +6,8 @@
 
 /*
  * Warns if Redis may load an AOF instead of the file. In a volume of the image
- * kvstore:redis, also marks the store as exported, and root gives the file to
- * the volume's owner.
+ * kvstore:redis, also marks the store as exported and removes the guards that
+ * wait for the file, and root gives the file to the volume's owner.
  */
 void export_volume_hand_over(const char *path);
 

@@ -3,8 +3,8 @@
  * export`, one key at a time, so that a dump may be larger than memory.
  *
  * Failure  BROKEN with CONFLICT: the dump is intact, but a key has a lease or
- *          flags, which a node cannot store, or may have a session that the dump
- *          does not show, and --skip does not accept that.
+ *          flags, which a node cannot store, or may have a session that the
+ *          dump does not show, and --skip does not accept that.
  */
 #ifndef KVCTL_MIGRATE_FORMATS_IMPORT_DUMP_H
 #define KVCTL_MIGRATE_FORMATS_IMPORT_DUMP_H
