@@ -9,7 +9,8 @@
 
 #include "common/os/path.h"
 
-#define REPLACED_NAME_FORMAT "%s.replaced-%u"
+#define REPLACED_NAME_INFIX ".replaced-"
+#define REPLACED_NAME_FORMAT "%s" REPLACED_NAME_INFIX "%u"
 
 /* Writes PATH.replaced-N, with the lowest N from 1 that is free. */
 static inline void

@@ -5,6 +5,7 @@
 #include "common/os/file_tree.h"
 #include "common/os/owner.h"
 #include "common/os/path.h"
+#include "common/os/replaced_name.h"
 #include "common/protocols/rdb/redis_guard.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
@@ -29,6 +30,7 @@ find_aof(const char *directory, const struct name_list *list, const char *own)
 		path_join(path, directory, name);
 		if (strcmp(name, own) != 0 && path_exists(path) &&
 		    !path_ends_with(name, ".old") &&
+		    strstr(name, REPLACED_NAME_INFIX) == NULL &&
 		    (path_ends_with(name, ".aof") || aof_files_is(path)))
 			return name;
 	}
