@@ -1,6 +1,6 @@
 #include "frontend/write_client/write_submit.h"
 
-#include "common/engine/command/system_keys.h"
+#include "common/engine/command/fence.h"
 
 enum status
 write_submit_draft(struct write_client *client, write_add_fn *add,
@@ -89,14 +89,18 @@ write_submit_batch(struct write_client *client,
 	    STATUS_OK;
 }
 
+static bool
+add_empty_group(struct batch_builder *batch, const void *unused)
+{
+	(void)unused;
+	return fence_add_empty_group(batch);
+}
+
 bool
 write_submit_barrier(struct write_client *client, void *token)
 {
-	const struct command check = {.op = COMMAND_CHECK,
-	    .database = SYSTEM_DATABASE,
-	    .key = slice_of_string(PLACEHOLDER_KEY)};
 	struct error ignored;
 
-	return write_submit_group(client, &check, 1, token, &ignored) ==
+	return write_submit(client, add_empty_group, NULL, token, &ignored) ==
 	    STATUS_OK;
 }

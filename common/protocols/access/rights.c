@@ -148,19 +148,27 @@ rights_edit_by(const struct user *user, const char *command, unsigned database,
 	    : ACCESS_NO_KEY;
 }
 
+static enum access
+check_range(const struct user *user, const char *command, unsigned database,
+    struct key_range keys, unsigned uses)
+{
+	if (database == SYSTEM_DATABASE)
+		return rights_on_system(user);
+	if (!may_run(user, command))
+		return ACCESS_NO_COMMAND;
+	if (!user_may_select(user, database))
+		return ACCESS_NO_DATABASE;
+	return user_may_use_range(user, database, keys.start, keys.end, uses)
+	    ? ACCESS_GRANTED
+	    : ACCESS_NO_KEY;
+}
+
 enum access
 rights_scan(const struct user *user, unsigned database, struct slice start,
     struct slice end)
 {
-	if (database == SYSTEM_DATABASE)
-		return rights_on_system(user);
-	if (!may_run(user, "scan"))
-		return ACCESS_NO_COMMAND;
-	if (!user_may_select(user, database))
-		return ACCESS_NO_DATABASE;
-	return user_may_use_range(user, database, start, end, KEY_READ)
-	    ? ACCESS_GRANTED
-	    : ACCESS_NO_KEY;
+	return check_range(
+	    user, "scan", database, (struct key_range){start, end}, KEY_READ);
 }
 
 static unsigned
@@ -278,13 +286,8 @@ enum access
 rights_fence(const struct user *user, unsigned database, struct slice start,
     struct slice end)
 {
-	if (!may_run(user, "del"))
-		return ACCESS_NO_COMMAND;
-	if (!user_may_select(user, database))
-		return ACCESS_NO_DATABASE;
-	return user_may_use_range(user, database, start, end, KEY_WRITE)
-	    ? ACCESS_GRANTED
-	    : ACCESS_NO_KEY;
+	return check_range(
+	    user, "del", database, (struct key_range){start, end}, KEY_WRITE);
 }
 
 enum access
