@@ -265,6 +265,11 @@ take_options(const struct kvctl *kvctl, const struct redis_address *address,
 	    ? (unsigned)address->database
 	    : kvctl->database;
 	out->prefix = buffer_slice(&kvctl->keys.prefix);
+	out->is_shared = arguments_has(arguments, OPTION_FORCE);
+	if (out->is_shared && !redis_export_is_partial(out))
+		return error_set(err, STATUS_INVALID,
+		    "--force needs --db or --prefix, because an export of all "
+		    "keys leaves none to other writers");
 	if (import_takes_indexes(kvctl))
 		out->on_index_refused = on_index_refused;
 	if (arguments_has(arguments, OPTION_FROM_NOW))

@@ -141,7 +141,7 @@ load(struct redis_export *export, bool *found, struct error *err)
 		export->ignores_position = true;
 	else if (clients != CLIENTS_SILENT && !target->admits_clients &&
 	    (*found || target->knows_writes))
-		return redis_target_refuse_writes(clients, err);
+		return redis_target_refuse_writes(target, clients, err);
 	redis_target_accept_writes(target);
 	*found &= export->has_begun || !export->ignores_position;
 	if (!*found || export_progress_decode(mark->text, &export->now))
@@ -323,7 +323,6 @@ struct redis_export *
 redis_export_create(const struct redis_export_options *options)
 {
 	struct redis_export *export = mem_new(sizeof(*export));
-	bool is_partial = options->database >= 0 || options->prefix.size > 0;
 	uint32_t process;
 
 	random_fill(&process, sizeof(process));
@@ -332,9 +331,9 @@ redis_export_create(const struct redis_export_options *options)
 	failover_init_like(&export->node.nodes, options->nodes);
 	export->node.consistency = CONSISTENCY_QUORUM;
 	export->target = (struct redis_target){.process = process,
-	    /* The other keys of a shared server have their own writers. */
-	    .admits_clients = options->start == EXPORT_FROM_START ||
-		(options->start == EXPORT_REPLACES && is_partial),
+	    .admits_clients =
+		options->start == EXPORT_FROM_START || options->is_shared,
+	    .is_partial = redis_export_is_partial(options),
 	    .mark_database = redis_export_database(export, 0),
 	    .on_refused = on_refused,
 	    .context = export};

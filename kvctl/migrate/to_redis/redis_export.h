@@ -46,6 +46,7 @@ struct redis_export_options {
 	uint64_t bytes_per_s; /* 0: as many as can be */
 	enum redis_export_start start;
 	bool is_closed; /* the Redis refuses writes since a cutover */
+	bool is_shared; /* the writes of other clients do not stop the export */
 	/* Gets each value that the Redis cannot store, and their count. */
 	void (*on_refused)(uint64_t count, unsigned database, struct slice key,
 	    struct slice reason);
@@ -53,6 +54,12 @@ struct redis_export_options {
 	void (*on_index_refused)(
 	    const struct listed_index *index, const struct error *err);
 };
+
+static inline bool
+redis_export_is_partial(const struct redis_export_options *options)
+{
+	return options->database >= 0 || options->prefix.size > 0;
+}
 
 /*
  * Has the next export to this Redis begin with what changes at the node from

@@ -219,16 +219,20 @@ redis_target_push(struct redis_target *target, struct error *err)
 /* Clients' writes */
 
 enum status
-redis_target_refuse_writes(enum client_writes clients, struct error *err)
+redis_target_refuse_writes(const struct redis_target *target,
+    enum client_writes clients, struct error *err)
 {
 	return error_set(err, STATUS_INVALID,
-	    "%s, so the Redis may have newer data than the node; if the "
-	    "clients "
-	    "have gone back, stop exporting; otherwise --replace overwrites it",
+	    "%s, so it may have newer data; if the clients have gone back, "
+	    "stop "
+	    "exporting; otherwise --replace overwrites it%s",
 	    clients == CLIENTS_WROTE
 		? "other clients have written to the Redis"
 		: "nothing shows that no client has written to the Redis since "
-		  "the last export or the cutover");
+		  "the last export or the cutover",
+	    target->is_partial
+		? ". If they write only to other keys, add --force"
+		: "");
 }
 
 static enum status
@@ -244,7 +248,7 @@ check_writes(struct redis_target *target, struct error *err)
 		return err->code;
 	count = write_count_parse(info);
 	if (count > target->writes)
-		return redis_target_refuse_writes(CLIENTS_WROTE, err);
+		return redis_target_refuse_writes(target, CLIENTS_WROTE, err);
 	/* It is lower after CONFIG RESETSTAT. */
 	target->writes = count;
 	return STATUS_OK;

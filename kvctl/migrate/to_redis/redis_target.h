@@ -43,6 +43,7 @@ enum client_writes {
 struct redis_target {
 	uint32_t process; /* identifies this export in the mark */
 	bool admits_clients; /* their writes do not end the export */
+	bool is_partial; /* some keys are not the export's */
 	unsigned mark_database;
 	struct buffer mark_key; /* the caller's */
 	/* Gets each key whose value the server cannot store. */
@@ -144,7 +145,7 @@ enum status redis_target_read_mark(struct redis_target *target,
 void redis_target_accept_writes(struct redis_target *target);
 
 /* Fails with the message for CLIENTS_WROTE or CLIENTS_UNKNOWN. */
-enum status redis_target_refuse_writes(
+enum status redis_target_refuse_writes(const struct redis_target *target,
     enum client_writes clients, struct error *err) MUST_CHECK;
 
 /*

@@ -296,6 +296,16 @@ class ToOccupiedRedis(ToRedis):
         self.target.call("SET", "z", "old")
 
 
+class ToSharedRedis(ToRedis):
+    """A client has written to the Redis since an export of database 0."""
+
+    def start(self) -> None:
+        super().start()
+        self.kvctl("export redis://{redis} --db 0" + NODE)
+        self.target.call("SET", "z", "theirs")
+        self.client.call("SET", "d", "v")
+
+
 class IndexedToRedis(ToRedis):
     """The Redis has no search module."""
 
@@ -415,6 +425,7 @@ MODES = [
          Later("--rate 1KB"),
          "--consistency local",
          Differs("--replace", fixture=ToOccupiedRedis),
+         Differs("--force", beside="--db 0", fixture=ToSharedRedis),
          Differs("--skip MODULE", fixture=IndexedToRedis),
          Differs("--switch", beside="--yes"),
          Sooner("--yes", beside="--switch"),
