@@ -18,6 +18,7 @@ $(call library,frontend/core,\
     password/password_hashes.c password/password_history.c \
     password/user_scan.c \
     session/drain_credit.c session/edit_commit.c session/failed_write.c \
+    session/held_fields.c \
     session/identity.c session/import_room.c session/job_print.c \
     session/pending_writes.c session/pop_ledger.c session/prefix_delete.c \
     session/queued_reads.c session/refusals.c session/reply_source.c \

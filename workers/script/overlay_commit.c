@@ -84,6 +84,8 @@ summarize(struct commit *commit)
 
 	commit->has_changes = overlay->range_count > 0;
 	for (; key != NULL; key = overlay_next_key(overlay, key)) {
+		/* The check makes the frontend expire it: write_fence.h. */
+		commit->has_changes |= key->has_held_expiry;
 		if (!key->is_dirty)
 			continue;
 		commit->dirty_count++;

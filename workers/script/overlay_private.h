@@ -76,6 +76,7 @@ struct overlay_key {
 	bool has_middle_edit : 1; /* such as XDEL or XSETID */
 	bool has_new_deadline : 1; /* one that the snapshot does not have */
 	bool reuses_deadline : 1; /* a later write depends on that deadline */
+	bool has_held_expiry : 1; /* a write may have found an expired field */
 	bool is_merged : 1; /* committed as its net change */
 };
 

@@ -270,7 +270,13 @@ get_entry(struct group *group, struct slice stored, struct tcp_entry *out,
 	key = overlay_use(overlay, database, name);
 	key->reuses_deadline |= key->has_new_deadline;
 	add_group_key(group, key, false);
-	return overlay_get_used(overlay, key, out, found, err);
+	if (overlay_get_used(overlay, key, out, found, err) != STATUS_OK)
+		return err->code;
+	if (*found && hash_has_deadlines(out->type, out->value) &&
+	    overlay->snapshot.time(overlay->snapshot.context).resolves_held)
+		key->has_held_expiry |= hash_has_expired_field(
+		    out->value, hash_field_time(overlay->now_ms, true));
+	return STATUS_OK;
 }
 
 static enum status

@@ -27,9 +27,6 @@
 /* An import stores the deadlines of keys about 3,000 years later. */
 #define DEADLINE_HOLD_MS UINT64_C(100000000000000)
 
-/* For fields about 1,100 years. HPEXPIREAT accepts less than twice this. */
-#define FIELD_HOLD_MS (UINT64_C(1) << 45)
-
 #define FENCE_OPEN_FOREVER UINT64_MAX
 
 /* These numbers are part of the encoding. */
@@ -43,6 +40,8 @@ enum fence_flag {
 	FENCE_COVERS_LIBRARIES = 0x01,
 	/* Clients may have written in the range since the import began. */
 	FENCE_HAS_CLIENT_WRITES = 0x02,
+	/* The import began without a fence, so nothing is known of clients. */
+	FENCE_IS_LATE = 0x04,
 };
 
 /* The databases and the keys are its scope, which identifies it. */

@@ -148,7 +148,7 @@ collect_bucket(void *context, const struct tcp_entry *entry)
 		return;
 	}
 	if (bucket.type == VALUE_TIMED_HASH &&
-	    hash_fields_next_deadline(bucket, 0) <= collected->now_ms)
+	    hash_has_expired_field(entry->value, collected->now_ms))
 		collected->expired_count++;
 	piece.count = bucket.count;
 	if (bucket.type == collected->row.type)

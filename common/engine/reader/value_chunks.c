@@ -37,6 +37,7 @@ read_inline(const struct value_view *view, struct collection_cursor *cursor,
 	const uint8_t *first = view->packed.elements.data + cursor->next;
 	struct slice rest = slice_of(first, cursor->end - cursor->next);
 	struct element element;
+	struct slice taken;
 
 	for (uint32_t i = 0; i < count_max && rest.size > 0 &&
 	     (size_t)(rest.data - first) < CHUNK_BYTES;
@@ -44,8 +45,14 @@ read_inline(const struct value_view *view, struct collection_cursor *cursor,
 		if (!element_take(&rest, view->type, &element))
 			return error_set(err, STATUS_CORRUPT,
 			    "some elements of the value cannot be read");
-	buffer_append(chunk, first, (size_t)(rest.data - first));
-	cursor->next += buffer_size(chunk);
+	taken = slice_of(first, (size_t)(rest.data - first));
+	if (view->type == VALUE_TIMED_HASH)
+		(void)hash_fields_append(chunk, VALUE_TIMED_HASH,
+		    (struct packed){VALUE_TIMED_HASH, UINT32_MAX, taken},
+		    view->buckets.now_ms & FIELD_TIME_RESOLVES_HELD);
+	else
+		buffer_append_slice(chunk, taken);
+	cursor->next += taken.size;
 	return STATUS_OK;
 }
 
@@ -90,8 +97,9 @@ read_buckets(const struct buckets *buckets, struct collection_cursor *cursor,
 		if (status != STATUS_OK)
 			break;
 		if (large_has_deadlines(&buckets->large))
-			(void)hash_fields_append(
-			    chunk, VALUE_TIMED_HASH, page.elements, 0);
+			(void)hash_fields_append(chunk, VALUE_TIMED_HASH,
+			    page.elements,
+			    buckets->now_ms & FIELD_TIME_RESOLVES_HELD);
 		else
 			buffer_append_slice(chunk, page.elements.elements);
 		/* An empty bucket costs a lookup too. */

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 
 #include "common/base/arithmetic.h"
-#include "common/engine/lsm/view/held_entry.h"
 #include "common/engine/types/chunked_string.h"
 #include "common/engine/types/hash_fields.h"
 #include "common/engine/types/json/type_json.h"
@@ -52,7 +51,6 @@ decode(const struct tcp_entry *entry, struct value_view *out)
 	out->type = value_type_visible(type);
 	out->is_large = false;
 	out->has_deadlines = false;
-	out->has_held_fields = false;
 	out->value = entry->value;
 	out->count = is_whole;
 	out->bytes = is_whole ? entry->value.size : 0;
@@ -80,13 +78,6 @@ decode(const struct tcp_entry *entry, struct value_view *out)
 	return true;
 }
 
-/* Returns by how much the fields' stored deadlines exceed the true ones. */
-static uint64_t
-hold_ms(const struct value_view *view)
-{
-	return view->has_held_fields ? FIELD_HOLD_MS : 0;
-}
-
 /* Metadata that a write has returned is read at the time of that write. */
 static void
 set_time(struct value_view *view, struct tcp_time time)
@@ -94,11 +85,10 @@ set_time(struct value_view *view, struct tcp_time time)
 	uint64_t counted_ms =
 	    view->is_large ? view->buckets.large.deadlines.counted_ms : 0;
 
-	view->has_held_fields = time.resolves_held && counted_ms == 0 &&
-	    held_entry_has_fields(VALUE_HASH, view->value);
-	view->buckets.now_ms =
-	    counted_ms != 0 ? counted_ms : time.now_ms + hold_ms(view);
-	view->shown_ms = time.shown_ms + hold_ms(view);
+	view->buckets.now_ms = counted_ms != 0
+	    ? counted_ms
+	    : hash_field_time(time.now_ms, time.resolves_held);
+	view->shown_ms = time.shown_ms;
 }
 
 bool
@@ -124,8 +114,11 @@ value_view_open_copy(const struct tcp_store *store,
 	out->buckets.context = (void *)(uintptr_t)store;
 	out->buckets.get = ask_store;
 	out->buckets.store = store;
-	if (out->has_deadlines)
+	if (out->has_deadlines) {
 		out->type = VALUE_TIMED_HASH;
+		out->buckets.now_ms = hash_field_time(
+		    0, store->time(store->context).resolves_held);
+	}
 	return is_open || entry->value.size == 0;
 }
 
@@ -575,9 +568,9 @@ value_view_find_expiry(const struct value_view *view, struct slice name,
 	*found = packed_find(&fields, name, &element) &&
 	    hash_field_decode(fields.type, &element, &field) &&
 	    !hash_field_is_expired(&field, view->buckets.now_ms);
-	*out =
-	    (struct field_expiry){u64_excess(field.deadline_ms, hold_ms(view)),
-		ttl_ms(view, field.deadline_ms)};
+	out->deadline_ms =
+	    hash_field_deadline(field.deadline_ms, view->buckets.now_ms);
+	out->ttl_ms = ttl_ms(view, out->deadline_ms);
 	return STATUS_OK;
 }
 
@@ -586,17 +579,22 @@ value_view_fresh_ms(const struct value_view *view)
 {
 	if (!view->has_deadlines)
 		return 0;
+	if (!view->is_large)
+		return ttl_ms(view,
+		    hash_fields_next_deadline(
+			view->packed, view->buckets.now_ms));
+	if (value_view_has_expired(view))
+		return 1;
 	return ttl_ms(view,
-	    view->is_large ? view->buckets.large.deadlines.first_ms
-			   : hash_fields_next_deadline(
-				 view->packed, view->buckets.now_ms));
+	    hash_field_deadline(
+		view->buckets.large.deadlines.first_ms, view->buckets.now_ms));
 }
 
 bool
 value_view_has_expired(const struct value_view *view)
 {
 	return view->has_deadlines &&
-	    hash_first_deadline(view->value) <= view->buckets.now_ms;
+	    hash_has_expired_field(view->value, view->buckets.now_ms);
 }
 
 static void
@@ -609,7 +607,8 @@ visit_expiring_inline(
 
 	score_store(score, (double)deadline_ms);
 	while (deadline_ms != 0 && hash_field_next(&fields, &field)) {
-		if (field.deadline_ms != deadline_ms)
+		if (hash_field_deadline(field.deadline_ms, after_ms) !=
+		    deadline_ms)
 			continue;
 		(void)visit(context, 0,
 		    &(struct element){
@@ -619,7 +618,7 @@ visit_expiring_inline(
 }
 
 static enum status
-visit_expiring(const struct value_view *view, uint64_t after_ms,
+visit_expiring_large(const struct value_view *view, uint64_t after_ms,
     tree_visitor *visit, void *context, struct error *err)
 {
 	const struct tree_nodes nodes = nodes_of(view);
@@ -629,12 +628,6 @@ visit_expiring(const struct value_view *view, uint64_t after_ms,
 	struct large large;
 	struct tree tree;
 
-	if (!view->has_deadlines)
-		return STATUS_OK;
-	if (!view->is_large) {
-		visit_expiring_inline(view->packed, after_ms, visit, context);
-		return STATUS_OK;
-	}
 	/* The root is searched twice, with lookups between. */
 	large = view->buckets.large;
 	large.root = arena_dup(&memory, large.root);
@@ -668,9 +661,19 @@ enum status
 value_view_visit_expiring(const struct value_view *view, uint64_t after_ms,
     tree_visitor *visit, void *context, struct error *err)
 {
-	struct expiry_visit call = {hold_ms(view), visit, context};
+	uint64_t resolves = view->buckets.now_ms & FIELD_TIME_RESOLVES_HELD;
+	struct expiry_visit call = {0, visit, context};
 
-	return visit_expiring(
+	if (!view->has_deadlines)
+		return STATUS_OK;
+	if (!view->is_large) {
+		visit_expiring_inline(
+		    view->packed, after_ms | resolves, visit, context);
+		return STATUS_OK;
+	}
+	call.hold_ms = hash_field_hold_ms(
+	    view->buckets.large.deadlines.first_ms, resolves);
+	return visit_expiring_large(
 	    view, after_ms + call.hold_ms, visit_true_deadline, &call, err);
 }
 

@@ -47,7 +47,6 @@ struct value_view {
 	struct packed packed;
 	/* Private: */
 	uint64_t shown_ms;
-	bool has_held_fields; /* then both times are FIELD_HOLD_MS later */
 	struct buckets buckets;
 };
 

@@ -52,6 +52,8 @@ hash_fields_append(struct buffer *out, enum value_type encoding,
 	while (hash_field_next(&fields, &field)) {
 		if (hash_field_is_expired(&field, now_ms))
 			continue;
+		field.deadline_ms =
+		    hash_field_deadline(field.deadline_ms, now_ms);
 		hash_field_append(out, encoding, &field);
 		count++;
 	}
@@ -77,10 +79,13 @@ hash_fields_next_deadline(struct packed fields, uint64_t now_ms)
 	struct hash_field field;
 	uint64_t next_ms = 0;
 
-	while (hash_field_next(&fields, &field))
-		if (field.deadline_ms > now_ms &&
-		    (next_ms == 0 || field.deadline_ms < next_ms))
-			next_ms = field.deadline_ms;
+	while (hash_field_next(&fields, &field)) {
+		uint64_t ms = hash_field_deadline(field.deadline_ms, now_ms);
+
+		if (ms != 0 && !hash_field_is_expired(&field, now_ms) &&
+		    (next_ms == 0 || ms < next_ms))
+			next_ms = ms;
+	}
 	return next_ms;
 }
 
@@ -114,6 +119,22 @@ packed_find_live(const struct packed *packed, struct slice member,
 	    (packed->type != VALUE_TIMED_HASH || strip_deadline(out, now_ms));
 }
 
+/* The first and the last stored deadline are then not the true extremes. */
+static bool
+is_partly_held(const struct large *large, uint64_t now_ms)
+{
+	return hash_field_hold_ms(large->deadlines.first_ms, now_ms) !=
+	    hash_field_hold_ms(large->deadlines.last_ms, now_ms);
+}
+
+/* Returns the time with which a large hash's stored deadlines compare. */
+static uint64_t
+stored_time(const struct large *large, uint64_t now_ms)
+{
+	return (now_ms & ~FIELD_TIME_RESOLVES_HELD) +
+	    hash_field_hold_ms(large->deadlines.first_ms, now_ms);
+}
+
 /* A value that cannot be read is present, so that its readers report it. */
 bool
 hash_is_expired(struct slice value, uint64_t now_ms)
@@ -123,7 +144,8 @@ hash_is_expired(struct slice value, uint64_t now_ms)
 	struct large large;
 
 	if (large_open(value, &large))
-		return large_fields_are_expired(&large, now_ms);
+		return large_fields_are_expired(
+		    &large, stored_time(&large, now_ms));
 	if (!packed_open(value, &fields))
 		return false;
 	while (fields.count > 0)
@@ -131,6 +153,24 @@ hash_is_expired(struct slice value, uint64_t now_ms)
 		    !hash_field_is_expired(&field, now_ms))
 			return false;
 	return true;
+}
+
+bool
+hash_has_expired_field(struct slice value, uint64_t now_ms)
+{
+	struct hash_field field;
+	struct packed fields;
+	struct large large;
+
+	if (large_open(value, &large))
+		return is_partly_held(&large, now_ms) ||
+		    large.deadlines.first_ms <= stored_time(&large, now_ms);
+	if (!packed_open(value, &fields))
+		return false;
+	while (hash_field_next(&fields, &field))
+		if (hash_field_is_expired(&field, now_ms))
+			return true;
+	return false;
 }
 
 uint64_t
@@ -169,8 +209,9 @@ hash_first_deadline(struct slice value)
 	    : 0;
 }
 
-enum status
-hash_count_expired(const struct large *large, const struct tree_nodes *nodes,
+/* Counts the stored deadlines up to a time. */
+static enum status
+count_until(const struct large *large, const struct tree_nodes *nodes,
     uint64_t now_ms, uint64_t *out, struct error *err)
 {
 	const struct tree tree = large_deadline_tree(large, nodes);
@@ -190,6 +231,34 @@ hash_count_expired(const struct large *large, const struct tree_nodes *nodes,
 	if (place.rank < tree.count)
 		*out = place.rank;
 	return STATUS_OK;
+}
+
+enum status
+hash_count_expired(const struct large *large, const struct tree_nodes *nodes,
+    uint64_t now_ms, uint64_t *out, struct error *err)
+{
+	uint64_t time_ms = stored_time(large, now_ms);
+	struct large copy = *large;
+	struct arena memory = {0};
+	uint64_t first_held = 0;
+	uint64_t end = 0;
+	enum status status;
+
+	if (!is_partly_held(large, now_ms))
+		return count_until(large, nodes, time_ms, out, err);
+	/* The root is borrowed only until the next lookup. */
+	copy.root = arena_dup(&memory, large->root);
+	status = count_until(&copy, nodes, time_ms, out, err);
+	if (status == STATUS_OK)
+		status =
+		    count_until(&copy, nodes, FIELD_HOLD_MS, &first_held, err);
+	if (status == STATUS_OK)
+		status = count_until(
+		    &copy, nodes, FIELD_HOLD_MS + time_ms, &end, err);
+	if (status == STATUS_OK)
+		*out += end - first_held;
+	arena_deinit(&memory);
+	return status;
 }
 
 enum status

@@ -33,6 +33,39 @@ struct tree_nodes;
 /* Later deadlines are stored as this one. A double holds it exactly. */
 #define FIELD_DEADLINE_MS_MAX (((uint64_t)1 << 48) - 1)
 
+/*
+ * An import holds the deadlines of fields: it stores them about 1,100 years
+ * later. HPEXPIREAT accepts less than twice this.
+ */
+#define FIELD_HOLD_MS (UINT64_C(1) << 45)
+
+/*
+ * A reader may set this bit in any `now_ms` below. The functions then use and
+ * return the true values of held deadlines. Applying never sets it.
+ */
+#define FIELD_TIME_RESOLVES_HELD (UINT64_C(1) << 63)
+
+static inline uint64_t
+hash_field_time(uint64_t now_ms, bool resolves_held)
+{
+	return resolves_held ? now_ms | FIELD_TIME_RESOLVES_HELD : now_ms;
+}
+
+/* Returns by how much a stored deadline exceeds the one that counts. */
+static inline uint64_t
+hash_field_hold_ms(uint64_t stored_ms, uint64_t now_ms)
+{
+	return now_ms >= FIELD_TIME_RESOLVES_HELD && stored_ms > FIELD_HOLD_MS
+	    ? FIELD_HOLD_MS
+	    : 0;
+}
+
+static inline uint64_t
+hash_field_deadline(uint64_t stored_ms, uint64_t now_ms)
+{
+	return stored_ms - hash_field_hold_ms(stored_ms, now_ms);
+}
+
 struct hash_field {
 	struct slice name;
 	struct slice value;
@@ -42,7 +75,9 @@ struct hash_field {
 static inline bool
 hash_field_is_expired(const struct hash_field *field, uint64_t now_ms)
 {
-	return field->deadline_ms != 0 && field->deadline_ms <= now_ms;
+	return field->deadline_ms != 0 &&
+	    hash_field_deadline(field->deadline_ms, now_ms) <=
+	    (now_ms & ~FIELD_TIME_RESOLVES_HELD);
 }
 
 /* Decodes an element. Returns false if its deadline is malformed. */
@@ -84,8 +119,12 @@ hash_has_deadlines(enum value_type type, struct slice value)
 	    (value.data[0] & VALUE_HEAD_TYPE) == VALUE_TIMED_HASH;
 }
 
-/* These three take such a value, which may be inline or metadata. */
+/*
+ * These four take such a value, which may be inline or metadata. If metadata
+ * has both held and true deadlines, only some fields count as expired.
+ */
 bool hash_is_expired(struct slice value, uint64_t now_ms);
+bool hash_has_expired_field(struct slice value, uint64_t now_ms);
 uint64_t hash_first_deadline(struct slice value);
 /* Returns UINT64_MAX if a field has no deadline. */
 uint64_t hash_last_deadline(struct slice value);

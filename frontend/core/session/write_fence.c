@@ -6,16 +6,10 @@
 #include "common/engine/lsm/view/held_entry.h"
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/reader/key_reader.h"
+#include "common/engine/types/field_change.h"
 #include "common/engine/types/hash_fields.h"
+#include "frontend/core/session/held_fields.h"
 #include "frontend/core/session/session.h"
-
-/* A key of an import, as clients and as the store see it. */
-struct held_key {
-	uint64_t sequence;
-	uint64_t deadline_ms; /* the true one; 0: it is not held */
-	bool has_expired;
-	bool has_expired_field;
-};
 
 static bool
 begin_batch(void *context, bool is_outdated, uint64_t *stamp)
@@ -50,30 +44,6 @@ find_stored(
 	return is_found;
 }
 
-static struct held_key
-find_held(struct front *front, const struct fence *fence, unsigned database,
-    struct slice key)
-{
-	uint64_t now_ms = view_reader_now_ms(front->reader);
-	struct held_key held = {0};
-	struct entry entry;
-
-	if (fence->kind != FENCE_IMPORT ||
-	    !fence_has_key(fence, database, key) ||
-	    !find_stored(front, database, key, &entry))
-		return held;
-	held.sequence = entry.sequence;
-	held.deadline_ms = held_entry_deadline(entry.deadline_ms);
-	held.has_expired = held.deadline_ms != 0 && held.deadline_ms <= now_ms;
-	if (held_entry_has_fields(entry.type, entry.value)) {
-		held.has_expired_field =
-		    hash_first_deadline(entry.value) <= now_ms + FIELD_HOLD_MS;
-		held.has_expired |=
-		    hash_is_expired(entry.value, now_ms + FIELD_HOLD_MS);
-	}
-	return held;
-}
-
 /* A group that does not fit is added when the batch is checked again. */
 static void
 add_to_prelude(struct batch_builder *prelude, const struct command *command)
@@ -83,31 +53,72 @@ add_to_prelude(struct batch_builder *prelude, const struct command *command)
 }
 
 /*
- * Returns false if a command must not use a key. `is_copied` says that its
- * deadline would go to another key, where the import would not restore it.
+ * Returns true if applying would find a key or a field that has expired. With
+ * `uses_deadlines`, also if it would find any held deadline. Unless `prelude`
+ * is NULL, it gets the writes that correct this.
  */
 static bool
-admits_use(struct front *front, const struct fence *fence,
-    struct command repair, bool is_copied, struct batch_builder *prelude)
+find_held(struct front *front, struct command repair, bool uses_deadlines,
+    struct batch_builder *prelude)
 {
-	const struct held_key held =
-	    find_held(front, fence, repair.database, repair.key);
-	bool is_wrong =
-	    held.has_expired || (is_copied && held.deadline_ms != 0);
+	uint64_t now_ms = view_reader_now_ms(front->reader);
+	uint64_t until_ms = uses_deadlines ? UINT64_MAX : now_ms;
+	uint64_t deadline_ms;
+	struct entry entry;
+	bool is_held;
 
-	if (!fence_is_open(fence, view_reader_now_ms(front->reader)))
-		return !is_wrong && !held.has_expired_field;
-	if (!is_wrong)
-		return true;
-	repair.op = held.has_expired ? COMMAND_DELETE : COMMAND_EXPIRE;
-	repair.flags = COMMAND_IF_SEQUENCE;
-	repair.sequence = held.sequence;
-	if (!held.has_expired) {
-		repair.flags |= COMMAND_EXPIRY_ABSOLUTE;
-		repair.expiry_ms = (int64_t)held.deadline_ms;
+	if (!find_stored(front, repair.database, repair.key, &entry))
+		return false;
+	deadline_ms = held_entry_deadline(entry.deadline_ms);
+	is_held = deadline_ms != 0 && deadline_ms <= until_ms;
+	/* A deadline that has passed deletes the key. */
+	repair.op = COMMAND_EXPIRE;
+	repair.flags = COMMAND_IF_SEQUENCE | COMMAND_EXPIRY_ABSOLUTE;
+	repair.sequence = entry.sequence;
+	repair.expiry_ms = (int64_t)deadline_ms;
+	if (hash_has_deadlines(entry.type, entry.value) &&
+	    hash_is_expired(entry.value, hash_field_time(now_ms, true))) {
+		is_held = true;
+		repair.expiry_ms = 1;
 	}
-	add_to_prelude(prelude, &repair);
+	if (is_held && prelude != NULL)
+		add_to_prelude(prelude, &repair);
+	/* The fields wait for the next check, which has the key's sequence. */
+	return is_held ||
+	    (hash_has_deadlines(entry.type, entry.value) &&
+		held_fields_restore(
+		    &(struct held_fields){front->reader, repair.database,
+			repair.key, entry.sequence, entry.value, until_ms},
+		    prelude));
+}
+
+/* Returns false if a command must not use a key. */
+static bool
+admits_use(struct front *front, const struct fence *fence, struct command use,
+    bool uses_deadlines, struct batch_builder *prelude)
+{
+	if (fence->kind != FENCE_IMPORT ||
+	    !fence_has_key(fence, use.database, use.key))
+		return true;
+	if (!fence_is_open(fence, view_reader_now_ms(front->reader)))
+		return !find_held(front, use, uses_deadlines, NULL);
+	(void)find_held(front, use, uses_deadlines, prelude);
 	return true;
+}
+
+static bool
+compares_deadlines(const struct command *command)
+{
+	struct field_change change;
+
+	if (command->op == COMMAND_EXPIRE)
+		return command->expiry_ms > 0 &&
+		    (command->flags &
+			(COMMAND_EXPIRE_IF_GREATER | COMMAND_EXPIRE_IF_LESS)) !=
+		    0;
+	return command->op == COMMAND_ELEMENTS &&
+	    field_change_open(command->value, &change) &&
+	    (change.flags & (FIELD_IF_GREATER | FIELD_IF_LESS)) != 0;
 }
 
 /* Checks each key whose value the command depends on. */
@@ -121,12 +132,14 @@ admits_reads(struct front *front, const struct fence *fence,
 
 	if (!command_reads(command))
 		return true;
-	if (!admits_use(front, fence, use, false, prelude))
+	if (!admits_use(
+		front, fence, use, compares_deadlines(command), prelude))
 		return false;
 	while (command->op == COMMAND_COMBINE &&
 	    command_list_take(&list, &use.key))
 		if (!admits_use(front, fence, use, false, prelude))
 			return false;
+	/* The import may not restore the deadlines of the copy. */
 	use.database = command->source_database;
 	use.key = command->value;
 	return command->op != COMMAND_COPY ||

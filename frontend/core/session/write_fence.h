@@ -4,8 +4,8 @@
  * sees every write of this worker, whichever protocol or script has made it.
  *
  * Applying takes a held deadline at its stored value. So a command on a key
- * that has expired by its true deadline is refused before the cutover, even if
- * it only reads. After the cutover, a prelude first expires that key.
+ * or field that has expired by its true deadline is refused before the cutover,
+ * even if it only reads. After the cutover, a prelude first expires that.
  *
  * Failure  A key that cannot be read counts as absent.
  * Threads  All on the loop's thread. Lookups wait for the disk.

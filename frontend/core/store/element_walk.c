@@ -328,7 +328,8 @@ collect_bucket(struct walker *walker, struct packed rest)
 		walker->bucket[count++] = (struct walked_element){
 		    {field.name, field.value},
 		    view->is_large ? value_view_cursor(view, field.name) : 0,
-		    field.deadline_ms};
+		    hash_field_deadline(
+			field.deadline_ms, view->buckets.now_ms)};
 	}
 	if (view->is_large && count > 1)
 		qsort(walker->bucket, count, sizeof(*walker->bucket),

@@ -41,8 +41,8 @@ entity_tags_read(struct entity_tags *tags, struct slice *value,
 
 	if (!hash_has_deadlines(VALUE_HASH, *value))
 		return STATUS_OK;
-	now_ms = view_reader_now_ms(keys.view);
-	if (hash_first_deadline(*value) > now_ms)
+	now_ms = view_reader_field_time(keys.view);
+	if (!hash_has_expired_field(*value, now_ms))
 		return STATUS_OK;
 	if (large_open(*value, &buckets.large)) {
 		buffer_clear(&tags->value, 0);

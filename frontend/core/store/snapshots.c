@@ -98,7 +98,8 @@ find_sequence(const struct snapshot *snapshot, struct view_reader *reader)
 	if (status != STATUS_OK || !found)
 		return 0;
 	return hash_has_deadlines(entry.type, entry.value) &&
-		hash_first_deadline(entry.value) <= view_reader_now_ms(reader)
+		hash_has_expired_field(
+		    entry.value, view_reader_field_time(reader))
 	    ? 0
 	    : entry.sequence;
 }

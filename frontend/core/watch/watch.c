@@ -20,6 +20,7 @@
 #include "common/engine/command/key_space.h"
 #include "common/engine/command/sequence_jump.h"
 #include "common/engine/feed/feed_reader.h"
+#include "common/engine/lsm/view/held_entry.h"
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/reader/key_reader.h"
 #include "common/engine/reader/tcp_reader.h"
@@ -504,6 +505,7 @@ read_value(struct watcher *watcher, struct change *change, struct error *err)
 {
 	struct watch *watch = watcher->watch;
 	const struct tcp_store store = tcp_reader_store(&watch->keys);
+	bool is_held = held_entry_deadline(change->deadline_ms) != 0;
 	struct value_view view;
 	struct tcp_entry entry;
 	bool found;
@@ -515,9 +517,13 @@ read_value(struct watcher *watcher, struct change *change, struct error *err)
 		&found, err) != STATUS_OK &&
 	    err->code != STATUS_MOVED)
 		return err->code;
-	if (!found)
+	if (!found) {
+		if (is_held)
+			change->deadline_ms =
+			    held_entry_deadline(change->deadline_ms);
 		return STATUS_OK;
-	if (change->variant == CHANGE_ELEMENTS_ONLY)
+	}
+	if (change->variant == CHANGE_ELEMENTS_ONLY || is_held)
 		change->deadline_ms = entry.deadline_ms;
 	buffer_clear(&watch->value, VALUE_BYTES_KEPT);
 	(void)value_view_open(&store, &entry, &view);
@@ -590,6 +596,7 @@ static enum step
 run_change(struct watcher *watcher, struct watch_event *out)
 {
 	uint8_t database;
+	bool is_held;
 
 	out->change = watcher->change;
 	if (out->change.database == SYSTEM_DATABASE)
@@ -610,7 +617,12 @@ run_change(struct watcher *watcher, struct watch_event *out)
 	case GRANTED:
 		break;
 	}
-	if (!watcher->keys_only && !complete(watcher, &out->change))
+	is_held = held_entry_deadline(out->change.deadline_ms) != 0;
+	/* The feed has what an import has stored. A read resolves that. */
+	if (is_held)
+		out->change.has_value = false;
+	if ((!watcher->keys_only || is_held) &&
+	    !complete(watcher, &out->change))
 		return STEP_NONE;
 	if (watcher->keys_only ||
 	    rights_hide_type(&watcher->types, out->change.type))

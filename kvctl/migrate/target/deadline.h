@@ -21,6 +21,7 @@
 #include "common/base/slice.h"
 #include "common/codec/decimal.h"
 #include "common/engine/command/fence.h"
+#include "common/engine/types/hash_fields.h"
 
 /* Every deadline is held. */
 #define DEADLINE_HORIZON_NONE UINT64_MAX

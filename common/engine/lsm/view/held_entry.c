@@ -11,13 +11,6 @@ held_entry_deadline(uint64_t stored_ms)
 	    : 0;
 }
 
-bool
-held_entry_has_fields(enum value_type type, struct slice value)
-{
-	return hash_has_deadlines(type, value) &&
-	    hash_first_deadline(value) >= FIELD_HOLD_MS;
-}
-
 static bool
 is_imported(const struct fence_set *fences, const struct key_spaces *spaces,
     struct slice stored)
@@ -40,7 +33,7 @@ held_entry_resolve(const struct fence_set *fences,
     uint64_t now_ms)
 {
 	uint64_t true_ms = held_entry_deadline(entry->deadline_ms);
-	bool has_fields = held_entry_has_fields(entry->type, entry->value);
+	bool has_fields = hash_has_deadlines(entry->type, entry->value);
 
 	if ((true_ms == 0 && !has_fields) || !is_imported(fences, spaces, key))
 		return true;
@@ -48,5 +41,5 @@ held_entry_resolve(const struct fence_set *fences,
 		entry->deadline_ms = true_ms;
 	return !entry_is_expired(entry, now_ms) &&
 	    !(has_fields &&
-		hash_is_expired(entry->value, now_ms + FIELD_HOLD_MS));
+		hash_is_expired(entry->value, hash_field_time(now_ms, true)));
 }

@@ -14,12 +14,6 @@
 uint64_t held_entry_deadline(uint64_t stored_ms);
 
 /*
- * Returns true if a value is a hash whose field deadlines are all held. Only
- * after the cutover can a hash have both kinds.
- */
-bool held_entry_has_fields(enum value_type type, struct slice value);
-
-/*
  * Gives the entry of a stored key its true deadline, if that is held. Returns
  * false if the key, or all fields of its hash, have expired by those.
  */

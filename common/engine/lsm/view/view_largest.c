@@ -9,6 +9,7 @@
 #include "common/engine/lsm/memtable/memtable_pin.h"
 #include "common/engine/lsm/record/iterator.h"
 #include "common/engine/lsm/table/table_reader.h"
+#include "common/engine/lsm/view/held_entry.h"
 #include "common/engine/lsm/view/view.h"
 #include "common/engine/lsm/view/view_private.h"
 #include "common/os/bus_guard.h"
@@ -37,6 +38,7 @@ struct view_largest {
 	struct memtable_pin memtable_pin;
 	struct key_spaces spaces;
 	struct slot_table *slots; /* retained; NULL: no key is foreign */
+	struct fence_set *fences; /* retained; NULL: no deadline is held */
 	uint64_t sequence_max;
 	uint64_t now_ms;
 	enum step step;
@@ -69,6 +71,13 @@ view_largest_create(struct view *view, struct key_spaces spaces,
 }
 
 void
+view_largest_resolve_held(
+    struct view_largest *largest, struct fence_set *fences)
+{
+	largest->fences = fence_set_retain(fences);
+}
+
+void
 view_largest_close(struct view_largest *largest)
 {
 	if (largest == NULL)
@@ -79,6 +88,7 @@ view_largest_close(struct view_largest *largest)
 		buffer_deinit(&largest->candidates[i].key);
 	arena_deinit(&largest->memory);
 	slot_table_close(largest->slots);
+	fence_set_close(largest->fences);
 	memtable_pin_release(&largest->memtable_pin);
 	view_close(largest->view);
 	mem_free(largest);
@@ -185,7 +195,9 @@ find_entry(const struct view_largest *largest, struct slice key,
 
 	(void)view_defer(largest->view, misses);
 	if (status != STATUS_OK || found != LOOKUP_FOUND ||
-	    entry_is_expired(out, largest->now_ms))
+	    entry_is_expired(out, largest->now_ms) ||
+	    !held_entry_resolve(
+		largest->fences, &largest->spaces, key, out, largest->now_ms))
 		*out = (struct entry){0};
 	return status;
 }

@@ -27,6 +27,7 @@
 #define LARGEST_COUNT_MAX 10u
 #define LARGEST_CANDIDATES 40u
 
+struct fence_set;
 struct slot_table;
 struct view;
 struct view_largest;
@@ -40,6 +41,10 @@ struct large_entry {
 struct view_largest *
 view_largest_create(struct view *view, struct key_spaces spaces,
     struct slot_table *slots, uint64_t sequence_max, uint64_t now_ms);
+
+/* Makes a new search go by the true deadlines: held_entry.h. */
+void view_largest_resolve_held(
+    struct view_largest *largest, struct fence_set *fences);
 
 /* NULL is allowed. */
 void view_largest_close(struct view_largest *largest);

@@ -381,6 +381,8 @@ view_reader_largest(
 	*out = view_largest_create(reader->view, view_reader_spaces(reader),
 	    reader->slots, reader->state.published_sequence,
 	    view_reader_now_ms(reader));
+	if (view_reader_resolves_held(reader))
+		view_largest_resolve_held(*out, reader->fences);
 	return STATUS_OK;
 }
 
@@ -458,6 +460,13 @@ view_reader_resolves_held(const struct view_reader *reader)
 {
 	return reader->fences != NULL && reader->fences->holds_deadlines &&
 	    !reader->shows_held;
+}
+
+uint64_t
+view_reader_field_time(struct view_reader *reader)
+{
+	return hash_field_time(
+	    view_reader_now_ms(reader), view_reader_resolves_held(reader));
 }
 
 bool

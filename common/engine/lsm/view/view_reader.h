@@ -248,6 +248,9 @@ bool view_reader_show_held(struct view_reader *reader, bool shows);
 /* Returns true if reads return the true values of some held deadlines. */
 bool view_reader_resolves_held(const struct view_reader *reader);
 
+/* Returns the time by which reads expire fields: hash_field_time(). */
+uint64_t view_reader_field_time(struct view_reader *reader);
+
 /* Returns true if that table makes a key, in its stored form, foreign. */
 bool
 view_reader_is_foreign(const struct view_reader *reader, struct slice stored);
