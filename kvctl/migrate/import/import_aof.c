@@ -187,6 +187,7 @@ begin(struct aof_import *import, struct error *err)
 	    import->is_truncated && !arguments_has(arguments, OPTION_PARTIAL);
 	struct target_set *set = &import->targets;
 	bool has_keys = false;
+	bool is_late = false;
 
 	name_copy(&import->files, &mark.copy);
 	/* For a single store, the user needs no right to CONFIG. */
@@ -196,8 +197,16 @@ begin(struct aof_import *import, struct error *err)
 	    target_set_declare(set, err) != STATUS_OK ||
 	    target_set_check_shards(set, err) != STATUS_OK)
 		return err->code;
-	if (is_resumable(import, mark.copy))
-		return target_fences_raise(set, false, err);
+	if (is_resumable(import, mark.copy)) {
+		if (target_fences_raise(set, false, err) != STATUS_OK ||
+		    target_fences_find_writes(
+			set, FENCE_IS_LATE, &is_late, err) != STATUS_OK)
+			return err->code;
+		if (!is_late)
+			return STATUS_OK;
+		if (!replaces)
+			return target_fences_refuse_resume(err);
+	}
 	/* A store in use is not fenced. Writes may arrive until it is. */
 	if (find_keys(set, &has_keys, err) != STATUS_OK ||
 	    ((!has_keys || (replaces && !needs_partial)) &&

@@ -271,24 +271,46 @@ run_setup(struct live_group *group, enum setup_step step, struct error *err)
 	return STATUS_OK;
 }
 
+/* Takes and returns the result of a cutover. */
+static enum exit_code
+copy_limit(struct live_group *group, const struct source_facts *facts,
+    enum exit_code code)
+{
+	struct live_import *first = group->imports;
+
+	if (code == EXIT_DONE)
+		source_setup_copy_limit(
+		    first->kvctl, &first->source, facts, &first->targets);
+	return code;
+}
+
 /* Writes that precede the fences are found before the snapshot is loaded. */
 static enum status
 raise_fences(struct live_group *group, struct error *err)
 {
+	struct target_set *targets = &group->imports->targets;
 	bool has_writes = false;
+	bool is_late = false;
 
 	FOR_EACH_IMPORT(live, group)
 		if (target_fences_raise(&live->targets, false, err) !=
 		    STATUS_OK)
 			return err->code;
-	if (target_fences_find_writes(
-		&group->imports->targets, &has_writes, err) != STATUS_OK)
+	if (target_fences_find_writes(targets, FENCE_IS_LATE, &is_late, err) !=
+		STATUS_OK ||
+	    target_fences_find_writes(targets, FENCE_HAS_CLIENT_WRITES,
+		&has_writes, err) != STATUS_OK)
 		return err->code;
-	if (has_writes)
+	if (is_late &&
+	    !arguments_has(group->imports->kvctl->arguments, OPTION_REPLACE))
+		return target_fences_refuse_resume(err);
+	FOR_EACH_IMPORT(live, group)
+		live->needs_snapshot = is_late;
+	if (has_writes && !is_late)
 		kvctl_warn(
 		    "clients may have written to the node, in a cancelled "
-		    "cutover or under release 0.7.0; --compare all finds "
-		    "such keys, and a full resync needs --replace");
+		    "cutover; --compare all finds such keys, and a full resync "
+		    "needs --replace");
 	return STATUS_OK;
 }
 
@@ -320,6 +342,11 @@ begin(struct live_group *group)
 		return kvctl_fail(&err);
 	FOR_EACH_IMPORT(live, group)
 		if (live_import_begin(live, &err) != STATUS_OK)
+			return kvctl_fail(&err);
+	/* The masters of a Redis Cluster share the fences. */
+	FOR_EACH_IMPORT(live, group)
+		if (target_fences_accept_late(&live->targets, &err) !=
+		    STATUS_OK)
 			return kvctl_fail(&err);
 	import_print("following %s", group->address.endpoint);
 	return EXIT_DONE;
@@ -377,7 +404,7 @@ run(struct live_group *group)
 		is_switched |= live_import_mark(live).phase == IMPORT_SWITCHED;
 	}
 	if (is_switched)
-		return live_import_finish(group);
+		return copy_limit(group, NULL, live_import_finish(group));
 	if (arguments_has(arguments, OPTION_FINISH))
 		return target_set_declare(&group->imports->targets, &err) ==
 			STATUS_OK
@@ -388,7 +415,8 @@ run(struct live_group *group)
 		code = compare(group);
 	if (code == EXIT_DONE && arguments_has(arguments, OPTION_SWITCH))
 		return run_setup(group, SETUP_COPY, &err) == STATUS_OK
-		    ? live_import_switch(group)
+		    ? copy_limit(
+			  group, &first->facts, live_import_switch(group))
 		    : kvctl_fail(&err);
 	return code != EXIT_DONE || first->compared > 0 ? code : follow(group);
 }

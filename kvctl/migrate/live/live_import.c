@@ -321,7 +321,7 @@ needs_snapshot(const struct live_import *live)
 enum status
 live_import_begin(struct live_import *live, struct error *err)
 {
-	live->needs_snapshot = needs_snapshot(live);
+	live->needs_snapshot = live->needs_snapshot || needs_snapshot(live);
 	if (fit_spool(live, err) != STATUS_OK)
 		return err->code;
 	live->link = replica_link_start(&live->address, live->spool);

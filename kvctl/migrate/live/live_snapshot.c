@@ -155,8 +155,9 @@ check_client_writes(struct live_import *live, struct error *err)
 
 	if (has_replace(live))
 		return STATUS_OK;
-	if (target_fences_find_writes(&live->targets, &has_writes, err) !=
-	    STATUS_OK)
+	if (target_fences_find_writes(&live->targets,
+		FENCE_HAS_CLIENT_WRITES | FENCE_IS_LATE, &has_writes,
+		err) != STATUS_OK)
 		return err->code;
 	if (!has_writes)
 		return STATUS_OK;
@@ -305,8 +306,8 @@ live_import_load_snapshot(
 	    .on_progress = on_written,
 	};
 	const struct import_mark mark = live_import_mark(live);
-	bool is_begun =
-	    mark.phase == IMPORT_COPYING && copy_name_equal(&mark.copy, copy);
+	bool is_begun = mark.phase == IMPORT_COPYING && !live->needs_snapshot &&
+	    copy_name_equal(&mark.copy, copy);
 	struct spool_extent extent;
 
 	spool_copy_path(live->spool, copy, path);

@@ -375,6 +375,25 @@ check_source_is_lost(struct live_import *live, struct error *err)
 	    live->address.endpoint);
 }
 
+/* The spool has the only copy of its writes, so it is applied in any case. */
+static enum status
+drain_spool(struct live_import *live, struct error *err)
+{
+	const struct import_mark before = live_import_mark(live);
+	bool is_late;
+
+	if (target_fences_find_writes(
+		&live->targets, FENCE_IS_LATE, &is_late, err) != STATUS_OK ||
+	    live_import_drain(live, err) != STATUS_OK)
+		return err->code;
+	if (is_late && live_import_mark(live).position != before.position)
+		kvctl_shortfall("%s may have overwritten newer writes of "
+				"clients, which release 0.7.0 did not refuse "
+				"during its import",
+		    live->folder);
+	return STATUS_OK;
+}
+
 enum exit_code
 live_import_finish_alone(struct live_group *group)
 {
@@ -390,7 +409,7 @@ live_import_finish_alone(struct live_group *group)
 		    "and the key range with which it was started",
 		    group->address.endpoint);
 	if (for_all(group, check_source_is_lost, &err) != STATUS_OK ||
-	    for_all(group, live_import_drain, &err) != STATUS_OK ||
+	    for_all(group, drain_spool, &err) != STATUS_OK ||
 	    for_all(group, live_documents_end, &err) != STATUS_OK)
 		return kvctl_fail(&err);
 	FOR_EACH_IMPORT(live, group) {

@@ -20,7 +20,8 @@ struct setup_pass {
 	struct target_set *targets;
 	bool informs; /* prints notes and warnings; losses are always named */
 	bool writes;
-	unsigned loss_count;
+	struct buffer
+	    skips; /* for each loss, a comma and its name for --skip */
 };
 
 /* --check may have none. */
@@ -59,5 +60,6 @@ source_users_run(struct setup_pass *pass, struct error *err) MUST_CHECK;
 /* source_settings.c */
 enum status
 source_settings_run(struct setup_pass *pass, struct error *err) MUST_CHECK;
+void source_settings_copy_limit(struct setup_pass *pass);
 
 #endif

@@ -13,6 +13,7 @@
 #include "kvctl/cli/kvctl.h"
 
 struct redis_source;
+struct source_facts;
 struct target_set;
 
 enum setup_step {
@@ -25,5 +26,14 @@ enum setup_step {
 enum status source_setup_run(const struct kvctl *kvctl,
     struct redis_source *source, struct target_set *targets,
     enum setup_step step, struct error *err) MUST_CHECK;
+
+/*
+ * Gives the node the limit and the policy of a source that evicts keys. Call it
+ * when a live import has ended. If `facts` is NULL, it asks the source. A
+ * failure is a shortfall.
+ */
+void
+source_setup_copy_limit(const struct kvctl *kvctl, struct redis_source *source,
+    const struct source_facts *facts, struct target_set *targets);
 
 #endif

@@ -54,12 +54,12 @@ target_fences_raise(struct target_set *set, bool is_cleared, struct error *err)
 		target->is_fence_new |= fence.kind == 0;
 		target->fence_flags =
 		    fence.kind == FENCE_IMPORT ? fence.flags : 0;
-		/* Release 0.7.0 imports without a fence. */
+		/* Release 0.7.0 has stored marks without a fence. */
 		if (fence.kind != FENCE_IMPORT && has_mark(target))
-			target->fence_flags |= FENCE_HAS_CLIENT_WRITES;
+			target->fence_flags |= FENCE_IS_LATE;
 		if (is_cleared)
-			target->fence_flags &=
-			    (uint8_t)~FENCE_HAS_CLIENT_WRITES;
+			target->fence_flags &= (uint8_t) ~(
+			    FENCE_HAS_CLIENT_WRITES | FENCE_IS_LATE);
 		if (set->owns_libraries)
 			target->fence_flags |= FENCE_COVERS_LIBRARIES;
 		fence = fence_of(set, target);
@@ -73,7 +73,8 @@ target_fences_raise(struct target_set *set, bool is_cleared, struct error *err)
 }
 
 enum status
-target_fences_find_writes(struct target_set *set, bool *out, struct error *err)
+target_fences_find_writes(
+    struct target_set *set, unsigned flags, bool *out, struct error *err)
 {
 	*out = false;
 	FOR_EACH_TARGET(target, set) {
@@ -82,10 +83,31 @@ target_fences_find_writes(struct target_set *set, bool *out, struct error *err)
 		if (find_fence(set, target, &fence, err) != STATUS_OK)
 			return err->code;
 		*out |= has_mark(target) &&
-		    (fence.kind != FENCE_IMPORT ||
-			(fence.flags & FENCE_HAS_CLIENT_WRITES) != 0);
+		    (fence.kind != FENCE_IMPORT || (fence.flags & flags) != 0);
 	}
 	return STATUS_OK;
+}
+
+enum status
+target_fences_refuse_resume(struct error *err)
+{
+	return error_set(err, STATUS_INVALID,
+	    "this import has not kept its keys read-only, as under release "
+	    "0.7.0, so resuming could overwrite clients' writes; --replace "
+	    "copies all keys again, and %s keeps the node's keys",
+	    ADVICE("import --finish"));
+}
+
+enum status
+target_fences_accept_late(struct target_set *set, struct error *err)
+{
+	bool was_late = false;
+
+	FOR_EACH_TARGET(target, set) {
+		was_late |= (target->fence_flags & FENCE_IS_LATE) != 0;
+		target->fence_flags &= (uint8_t)~FENCE_IS_LATE;
+	}
+	return was_late ? target_fences_open(set, 0, err) : STATUS_OK;
 }
 
 enum status
