@@ -1,8 +1,13 @@
+/*
+ * A file copy has the instance id of its original. So nodes with equal ids are
+ * also compared by their addresses.
+ */
 #include "kvctl/connect/same_store.h"
 
 #include "common/base/arithmetic.h"
 #include "common/base/failure_timeout.h"
 #include "common/client/failover.h"
+#include "common/engine/shard/shard_fence.h"
 #include "common/engine/shard/shard_instance.h"
 #include "common/engine/shard/shard_report.h"
 #include "common/ipc/cluster_report.h"
@@ -21,11 +26,18 @@
 #define LOCAL_TIMEOUT_MS failure_timeout(SILENCE_OF_WORKER, 1000)
 #define ENDPOINT_TIMEOUT_MS failure_timeout(SILENCE_OF_WORKER, 5000)
 
-/* What a node knows about the other nodes of its store. */
+/* The other nodes of a local node's store, as that node reports them. */
 struct topology {
 	bool is_read;
 	json_t *cluster; /* cluster_report.h; NULL for a single node */
 	struct shard_report shards; /* zeroed unless the node is a live shard */
+	bool is_copy; /* a shard that has found its original */
+};
+
+/* Compares the members that two nodes both report as up. */
+struct overlap {
+	size_t count;
+	size_t equal_count; /* of those, with the same address */
 };
 
 /*
@@ -74,6 +86,28 @@ has_sharder(const struct local_node *node)
 	return has;
 }
 
+static bool
+is_copied_shard(const struct shard_report *report)
+{
+	return shard_fence_of(report->info.table) == FENCE_COPY;
+}
+
+/* Returns NULL for a single node. The caller releases the report. */
+static json_t *
+read_cluster_report(const struct local_node *node)
+{
+	struct buffer text = {0};
+	struct error ignored;
+	json_t *report = NULL;
+
+	if (small_file_read(file_system_real(), node->runtime,
+		CLUSTER_REPORT_NAME, CLUSTER_REPORT_BYTES_MAX, &text,
+		&ignored) == STATUS_OK)
+		report = field_parse(buffer_slice(&text));
+	buffer_deinit(&text);
+	return report;
+}
+
 static void
 topology_init(struct topology *topology, const struct local_node *node)
 {
@@ -81,21 +115,17 @@ topology_init(struct topology *topology, const struct local_node *node)
 	const struct client_options options = {.endpoint = path,
 	    .connect_timeout_ms = LOCAL_TIMEOUT_MS,
 	    .timeout_ms = LOCAL_TIMEOUT_MS};
-	struct buffer text = {0};
-	struct error ignored;
 
-	*topology = (struct topology){.is_read = true};
-	if (small_file_read(file_system_real(), node->runtime,
-		CLUSTER_REPORT_NAME, CLUSTER_REPORT_BYTES_MAX, &text,
-		&ignored) == STATUS_OK)
-		topology->cluster = field_parse(buffer_slice(&text));
-	buffer_deinit(&text);
+	*topology = (struct topology){
+	    .is_read = true, .cluster = read_cluster_report(node)};
 	if (!has_sharder(node))
 		return;
 	path_join(path, node->runtime, CONTROL_OPERATOR_SOCKET);
+	if (!node_client_read_shard_report(&options, &topology->shards))
+		return;
+	topology->is_copy = is_copied_shard(&topology->shards);
 	/* The map of a restored shard has the addresses of its original. */
-	if (node_client_read_shard_report(&options, &topology->shards) &&
-	    !is_live_shard(&topology->shards))
+	if (!is_live_shard(&topology->shards))
 		shard_report_deinit(&topology->shards);
 }
 
@@ -145,7 +175,7 @@ topology_has_endpoint(
 	return false;
 }
 
-/* Of a member that is down since its start, a node knows only the host. */
+/* A node knows only the host of a member that it has not reached yet. */
 static bool
 topology_has_host(const struct topology *topology,
     const struct local_node *node, struct endpoint *endpoint)
@@ -204,9 +234,58 @@ is_report_of_node(
 	return is_own;
 }
 
+/* Adds a member that another node reports as up at `address`. */
+static void
+overlap_add(struct overlap *overlap, const struct local_node *node,
+    const struct topology *topology, const char *name, const char *address)
+{
+	struct endpoint endpoint = {.text = address};
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(
+	    json_object_get(topology->cluster, "members"), i, member)
+	{
+		const char *known = field_text(member, "tcp_addr");
+		bool is_self = field_is_true(member, "self");
+
+		if (!field_is(member, "name", name) || address[0] == '\0' ||
+		    known[0] == '\0' ||
+		    !(is_self || field_is_true(member, "up")))
+			continue;
+		overlap->count++;
+		overlap->equal_count += endpoint_match(&endpoint, known) ||
+		    (is_self && is_own_port(node, &endpoint));
+	}
+	endpoint_match_deinit(&endpoint);
+}
+
+/* One match suffices, because a member may have several addresses. */
 static bool
-report_has_node(
-    const struct shard_report *report, const struct local_node *node)
+overlap_shows_copy(const struct overlap *overlap)
+{
+	return overlap->count > 0 && overlap->equal_count == 0;
+}
+
+static bool
+is_copied_cluster(const struct shard_report *report,
+    const struct local_node *node, const struct topology *topology)
+{
+	struct overlap overlap = {0};
+
+	for (size_t i = 0; i < report->info.node_count; i++) {
+		const struct shard_node *member = &report->info.nodes[i];
+
+		if (member->is_up)
+			overlap_add(&overlap, node, topology, member->name,
+			    member->addresses[SHARD_PORT_TCP]);
+	}
+	return overlap_shows_copy(&overlap);
+}
+
+static bool
+report_has_node(const struct shard_report *report,
+    const struct local_node *node, const struct topology *topology)
 {
 	uint64_t id = read_instance_id(node);
 
@@ -214,14 +293,17 @@ report_has_node(
 		return false;
 	if (id != report->instance_id)
 		return is_live_shard(report) && map_has_instance(report, id);
-	/* A copy of a single node's directory has the same id. */
-	return report->is_cluster || report->is_enabled ||
-	    node->status == NULL || is_report_of_node(report, node);
+	if (report->is_cluster)
+		return !is_copied_cluster(report, node, topology);
+	/* A shard may announce an address that is none of its listeners. */
+	if (report->is_enabled)
+		return is_copied_shard(report) == topology->is_copy;
+	return node->status == NULL || is_report_of_node(report, node);
 }
 
 static enum status
-ask_endpoints(
-    const struct kvctl *kvctl, const struct local_node *node, struct error *err)
+ask_endpoints(const struct kvctl *kvctl, const struct local_node *node,
+    const struct topology *topology, struct error *err)
 {
 	struct shard_report report;
 	bool is_same;
@@ -230,7 +312,7 @@ ask_endpoints(
 		u64_min(kvctl->timeout_ms, ENDPOINT_TIMEOUT_MS), &report,
 		err) != STATUS_OK)
 		return err->code;
-	is_same = report_has_node(&report, node);
+	is_same = report_has_node(&report, node, topology);
 	shard_report_deinit(&report);
 	return is_same ? STATUS_OK
 		       : error_set(err, STATUS_CONFLICT, "another store");
@@ -282,14 +364,36 @@ same_store_check_endpoints(
 	failover_init(&list, chosen_store.endpoints);
 	known = count_known(node, &list, &topology);
 	if (known < list.endpoint_count)
-		status = ask_endpoints(kvctl, node, err);
-	/* Without an answer, one familiar address is enough. */
+		status = ask_endpoints(kvctl, node, &topology, err);
+	/* If no endpoint answers, one known address is enough. */
 	if (status != STATUS_OK && status != STATUS_CONFLICT &&
 	    (known > 0 || has_known_host(node, &list, &topology)))
 		status = STATUS_OK;
 	topology_deinit(&topology);
 	failover_deinit(&list);
 	return status;
+}
+
+/* Both nodes have the same instance id. */
+static bool
+is_fellow_member(const struct local_node *node, const struct topology *topology,
+    const struct local_node *other)
+{
+	json_t *report = read_cluster_report(other);
+	struct overlap overlap = {0};
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(json_object_get(report, "members"), i, member)
+	{
+		if (field_is_true(member, "self") ||
+		    field_is_true(member, "up"))
+			overlap_add(&overlap, node, topology,
+			    field_text(member, "name"),
+			    field_text(member, "tcp_addr"));
+	}
+	json_decref(report);
+	return topology->cluster != NULL && !overlap_shows_copy(&overlap);
 }
 
 bool
@@ -305,7 +409,7 @@ same_store_has_nodes(
 	topology_init(&topology, node);
 	is_same = id != 0 &&
 	    (id == read_instance_id(node)
-		    ? topology.cluster != NULL
+		    ? is_fellow_member(node, &topology, other)
 		    : map_has_instance(&topology.shards, id));
 	topology_deinit(&topology);
 	return is_same;

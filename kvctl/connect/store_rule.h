@@ -1,13 +1,13 @@
 /*
- * store_rule - the rule by which every verb chooses its store. README.md
- * states it.
+ * store_rule - selects the store on which a verb operates. README.md, "Choosing
+ * the store", describes the rule.
  */
 #ifndef KVCTL_CONNECT_STORE_RULE_H
 #define KVCTL_CONNECT_STORE_RULE_H
 
 #include "kvctl/cli/kvctl.h"
 
-/* What a verb needs of its store. */
+/* How a verb connects to its store. */
 enum store_use {
 	STORE_UNUSED,
 	STORE_BY_ENDPOINT, /* any node */
@@ -18,14 +18,14 @@ enum store_use {
 enum store_use store_rule_use(const struct verb *verb);
 
 /*
- * Sets chosen_store.h, and may connect *kvctl->node. Returns DONE, or why there
- * is no choice, after it has said so.
+ * Stores the selection in `chosen_store`, and may connect *kvctl->node. If no
+ * single store can be selected, prints an error and returns its exit code.
  */
 enum exit_code store_rule_apply(const struct kvctl *kvctl);
 
 /*
- * For a verb that waits for its local node: checks a node that has started
- * since store_rule_apply(). Fails while none runs, or if it is another store.
+ * Repeats the check for a local node that has started after store_rule_apply().
+ * Fails if no node is running, or if it belongs to a different store.
  */
 enum status
 store_rule_confirm(const struct kvctl *kvctl, struct error *err) MUST_CHECK;
