@@ -216,6 +216,7 @@ enum status
 sink_ask(const struct kvctl *kvctl, uint64_t timeout_ms, enum ipc_type type,
     struct slice payload, json_t **answer, struct error *err)
 {
+	uint64_t end_ms = moment_ms() + timeout_ms;
 	char runtime[PATH_BYTES_MAX];
 	char path[PATH_BYTES_MAX];
 
@@ -228,12 +229,15 @@ sink_ask(const struct kvctl *kvctl, uint64_t timeout_ms, enum ipc_type type,
 		return control_no_node(runtime, err);
 	if (type == IPC_CLUSTER && check_cluster(runtime, err) != STATUS_OK)
 		return err->code;
-	if (type == IPC_STATUS && listener_hangs(path, timeout_ms))
-		return error_set(err, STATUS_UNKNOWN,
+	if (listener_hangs(path, timeout_ms))
+		/* For the status, UNAVAILABLE means that no node runs. */
+		return error_set(err,
+		    type == IPC_STATUS ? STATUS_UNKNOWN : STATUS_UNAVAILABLE,
 		    "timed out waiting for the node, whose storaged or "
 		    "replicator hangs");
-	/* Those two can be asked again, whatever became of them. */
-	return ask(path, timeout_ms, message_new(type, payload),
+	/* These two requests can be repeated, whatever their outcome was. */
+	return ask(path, u64_max(1, u64_excess(end_ms, moment_ms())),
+	    message_new(type, payload),
 	    type == IPC_STATUS || type == IPC_CLUSTER, answer, err);
 }
 

@@ -6,7 +6,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/version.h"
+#include "common/client/moment.h"
 #include "common/engine/command/format_floor.h"
 #include "common/engine/command/key_space.h"
 #include "common/os/path.h"
@@ -82,6 +84,7 @@ make_checkpoint(const struct kvctl *kvctl, const char *target, json_t **answer,
     struct error *err)
 {
 	struct file_system *fs = file_system_real();
+	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
 	char parent[PATH_BYTES_MAX];
 	char made[PATH_BYTES_MAX];
 	const char *data;
@@ -96,9 +99,9 @@ make_checkpoint(const struct kvctl *kvctl, const char *target, json_t **answer,
 		snprintf(made, sizeof(made), "%s/checkpoint-%d", data,
 		    (int)getpid());
 	json_decref(node);
-	if (sink_ask(kvctl, kvctl->timeout_ms, IPC_CHECKPOINT,
-		slice_of_string(is_moved ? made : target), answer,
-		err) != STATUS_OK)
+	if (sink_ask(kvctl, u64_max(1, u64_excess(end_ms, moment_ms())),
+		IPC_CHECKPOINT, slice_of_string(is_moved ? made : target),
+		answer, err) != STATUS_OK)
 		return err->code;
 	if (!is_moved)
 		return STATUS_OK;
