@@ -515,7 +515,9 @@ assemble(const struct kvctl *kvctl, bool is_clone)
 	if (code == EXIT_DONE)
 		code = check_logins(&assembly);
 	if (code == EXIT_DONE)
-		code = shard_status_verify(kvctl, changes, 0);
+		code = arguments_has(kvctl->arguments, OPTION_YES)
+		    ? shard_status_verify_with_loss(kvctl, changes)
+		    : shard_status_verify(kvctl, changes, 0);
 	if (code == EXIT_DONE)
 		FOR_EACH_STORE(link, &assembly)
 			unfinished_import_warn_of_shard(

@@ -311,8 +311,9 @@ report_separation(
 		    "%s", json_string_value(json_array_get(problems, i)));
 }
 
-enum exit_code
-shard_status_verify(const struct kvctl *kvctl, json_t *changes, unsigned number)
+static enum exit_code
+verify(const struct kvctl *kvctl, json_t *changes, unsigned number,
+    bool accepts_unowned)
 {
 	struct deployment deployment;
 	bool is_done = false;
@@ -328,11 +329,14 @@ shard_status_verify(const struct kvctl *kvctl, json_t *changes, unsigned number)
 		problems = json_object_get(report, "problems");
 		json_object_set(report, "changes", changes);
 		shard_problems_of_maps(&deployment, problems);
-		shard_problems_of_unowned_slots(&deployment, problems);
+		if (!accepts_unowned)
+			shard_problems_of_unowned_slots(&deployment, problems);
 		if (number != 0)
 			(void)shard_problems_of_settings(&deployment, problems);
 		is_done = number != 0 ? has_joined(&deployment, number)
 				      : json_array_size(problems) == 0;
+		if (accepts_unowned)
+			shard_problems_of_unowned_slots(&deployment, problems);
 		report_separation(&deployment, number, problems);
 		(void)print_report(kvctl, report);
 	}
@@ -341,4 +345,16 @@ shard_status_verify(const struct kvctl *kvctl, json_t *changes, unsigned number)
 		return EXIT_DONE;
 	return kvctl_say(EXIT_OUTCOME_UNKNOWN,
 	    "the deployment has problems; see %s", ADVICE("shard status"));
+}
+
+enum exit_code
+shard_status_verify(const struct kvctl *kvctl, json_t *changes, unsigned number)
+{
+	return verify(kvctl, changes, number, false);
+}
+
+enum exit_code
+shard_status_verify_with_loss(const struct kvctl *kvctl, json_t *changes)
+{
+	return verify(kvctl, changes, 0, true);
 }
