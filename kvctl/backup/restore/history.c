@@ -5,9 +5,6 @@
 #include "common/base/arithmetic.h"
 #include "common/engine/command/sequence_jump.h"
 
-/* A node's archive may be this much behind its last backup. */
-#define ARCHIVE_LAG_MS (UINT64_C(5) * 60 * 1000)
-
 bool
 history_is_same_store(const struct branch *a, const struct branch *b)
 {
@@ -163,12 +160,11 @@ has_rewound(const struct branch *later, const struct branch *earlier)
 struct kinship {
 	bool has_name;
 	bool has_directory;
-	bool has_archive; /* the earlier one's shows when it has ended */
 };
 
 static void
 compare_nodes(const struct branch *later, const struct branch *earlier,
-    uint64_t end_ms, struct kinship *out)
+    struct kinship *out)
 {
 	out->has_name |= later->node[0] == '\0' || earlier->node[0] == '\0' ||
 	    strcmp(later->node, earlier->node) == 0;
@@ -176,24 +172,27 @@ compare_nodes(const struct branch *later, const struct branch *earlier,
 	out->has_directory |= later->directory_id != 0 &&
 	    (later->directory_id == earlier->directory_id ||
 		later->directory_id == earlier->instance_id);
-	out->has_archive |= branch_has_archive(later) &&
-	    branch_has_archive(earlier) &&
-	    earlier->archived_ms + ARCHIVE_LAG_MS >= end_ms;
+}
+
+bool
+history_has_rejoined_alone(
+    const struct branch *later, const struct branch *earlier)
+{
+	return later->epoch_min != 0 && later->epoch_min <= earlier->epoch_max;
 }
 
 /*
  * Returns true if an instance that began after another was last seen has
- * replaced it. A drill also begins after production's last backup, so a pause
- * in the backups proves nothing.
+ * replaced it. A drill also begins after production's last backup or upload,
+ * and may have its name, so neither proves anything.
  */
 static bool
 has_replaced(const struct branch_list *all, const struct branch *later,
     const struct branch *earlier)
 {
-	uint64_t end_ms = history_end_ms(all, earlier);
 	struct kinship kinship = {0};
 
-	if (later->is_assigned)
+	if (history_has_rejoined_alone(later, earlier))
 		return true;
 	for (size_t i = 0; i < all->count; i++) {
 		if (!is_same_instance(all->branches[i], later))
@@ -201,11 +200,11 @@ has_replaced(const struct branch_list *all, const struct branch *later,
 		for (size_t k = 0; k < all->count; k++)
 			if (is_same_instance(all->branches[k], earlier))
 				compare_nodes(all->branches[i],
-				    all->branches[k], end_ms, &kinship);
+				    all->branches[k], &kinship);
 	}
 	return kinship.has_name &&
-	    (kinship.has_directory || kinship.has_archive ||
-		later->instance_id == 0 || earlier->instance_id == 0);
+	    (kinship.has_directory || later->instance_id == 0 ||
+		earlier->instance_id == 0);
 }
 
 bool

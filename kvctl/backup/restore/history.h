@@ -34,6 +34,14 @@ bool history_is_shared(const struct branch *a, const struct branch *b);
 bool history_is_related(const struct branch_list *all, const struct branch *a,
     const struct branch *b);
 
+/*
+ * Returns true if `later` has rejoined beside the other shards, which refuse
+ * that while `earlier` answers. `rejoin --all` asks no live shard, so a drill
+ * can run it too. It raises every epoch.
+ */
+bool history_has_rejoined_alone(
+    const struct branch *later, const struct branch *earlier);
+
 /* Returns true if `later` has taken the place of `earlier` in its history. */
 bool history_continues(const struct branch_list *all,
     const struct branch *later, const struct branch *earlier);

@@ -1,8 +1,12 @@
 /* Which branches a plan considers. */
 #include <string.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/text.h"
 #include "kvctl/backup/restore/planner.h"
+
+/* Moves may explain this much difference between the shards' lowest epochs. */
+#define MOVED_EPOCHS_MAX 100u
 
 /* Returns true if the URL is in a "shard-N" directly beneath the request's. */
 static bool
@@ -218,6 +222,45 @@ find_chosen(struct planner *planner, const struct branch_list *covered,
 	return STATUS_OK;
 }
 
+static uint64_t
+epoch_distance(const struct branch *a, const struct branch *b)
+{
+	return u64_excess(a->epoch_min, b->epoch_min) +
+	    u64_excess(b->epoch_min, a->epoch_min);
+}
+
+/*
+ * Returns true if a branch of another shard belongs to a rival of the chosen
+ * one. `rejoin --all` gives all its shards one epoch, the time in seconds.
+ */
+static bool
+is_of_rival(const struct branch_list *begun, const struct branch *branch,
+    const struct branch *chosen)
+{
+	if (branch->epoch_min == 0 || chosen->epoch_min == 0 ||
+	    !branch_list_has(begun, chosen))
+		return false;
+	for (size_t i = 0; i < begun->count; i++) {
+		const struct branch *rival = begun->branches[i];
+
+		if (rival->shard == chosen->shard && rival->epoch_min != 0 &&
+		    history_is_same_deployment(rival, chosen) &&
+		    epoch_distance(branch, rival) + MOVED_EPOCHS_MAX <
+			epoch_distance(branch, chosen))
+			return true;
+	}
+	return false;
+}
+
+static bool
+has_choice(const struct planner *planner, unsigned shard)
+{
+	for (size_t i = 0; i < planner->chosen.count; i++)
+		if (history_shard(planner->chosen.branches[i]) == shard)
+			return true;
+	return false;
+}
+
 /* Before a chosen branch began, its history is that of its ancestors. */
 static bool
 agrees_with_choices(const struct planner *planner,
@@ -227,8 +270,12 @@ agrees_with_choices(const struct planner *planner,
 		const struct branch *chosen = planner->chosen.branches[i];
 
 		if (history_shard(branch) != history_shard(chosen) &&
-		    history_is_same_deployment(branch, chosen))
+		    history_is_same_deployment(branch, chosen)) {
+			if (!has_choice(planner, history_shard(branch)) &&
+			    is_of_rival(begun, branch, chosen))
+				return false;
 			continue;
+		}
 		if (branch_list_has(begun, chosen)
 			? !history_is_shared(branch, chosen)
 			: !history_is_related(

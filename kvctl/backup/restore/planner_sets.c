@@ -121,7 +121,7 @@ restore_plan_is_rival_set(
 		if (later == NULL)
 			continue;
 		if (later->instance_id == own->instance_id ||
-		    (later->is_assigned &&
+		    (history_has_rejoined_alone(later, own) &&
 			history_begin_ms(all, later) >=
 			    history_end_ms(all, own)))
 			return false;

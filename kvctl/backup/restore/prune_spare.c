@@ -136,7 +136,6 @@ spare_needed(const struct lineage *lineage, const struct branch_list *tips,
     struct prune_verdict *verdicts, struct buffer *notes, struct error *err)
 {
 	const struct survey_backup *needed;
-	char id[BRANCH_ID_BYTES];
 
 	for (size_t i = 0; i < lineage->branches.count; i++) {
 		const struct branch *branch = lineage->branches.branches[i];
@@ -155,12 +154,35 @@ spare_needed(const struct lineage *lineage, const struct branch_list *tips,
 		err) != STATUS_OK)
 		return err->code;
 	spare(needed, lineage->tip, verdicts, notes);
-	branch_id(lineage->tip, id);
-	buffer_printf(notes,
-	    "history %s has a rival, and is pruned by itself; if you no longer "
-	    "need it, run kvctl backup prune %s --drop %s\n",
-	    id, lineage->place->url, id);
 	return STATUS_OK;
+}
+
+/* Returns true if another history has begun in the place since the tip ended. */
+static bool
+has_later_rival(const struct branch_list *tips, const struct branch *tip)
+{
+	for (size_t i = 0; i < tips->count; i++)
+		if (tips->branches[i]->begin_ms >= tip->end_ms &&
+		    !history_is_shared(tips->branches[i], tip) &&
+		    !history_continues(tips, tips->branches[i], tip))
+			return true;
+	return false;
+}
+
+/* Each drill or recovery adds a history, and only the user removes one. */
+static void
+note_rival(const struct branch *tip, struct buffer *notes)
+{
+	char last_seen[BACKUP_NAME_BYTES];
+	char id[BRANCH_ID_BYTES];
+
+	backup_name(tip->end_ms, last_seen);
+	branch_id(tip, id);
+	buffer_printf(notes,
+	    "history %s, last seen %s, has a rival, so its newest backups "
+	    "never expire; if you no longer need it, run kvctl backup prune %s "
+	    "--drop %s\n",
+	    id, last_seen, tip->place->url, id);
 }
 
 /* Retention is for each store, so only a branch of that store continues one. */
@@ -205,6 +227,9 @@ prune_spare_decide(struct survey *survey, const struct place *place,
 		if (status == STATUS_OK)
 			status = spare_needed(
 			    &lineages[i], &tips, verdicts, notes, err);
+		if (has_rival(&tips, tips.branches[i]) ||
+		    has_later_rival(&tips, tips.branches[i]))
+			note_rival(tips.branches[i], notes);
 		branch_list_deinit(&lineages[i].branches);
 	}
 	mem_free(lineages);

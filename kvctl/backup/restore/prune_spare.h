@@ -21,7 +21,8 @@ struct prune_verdict {
 
 /*
  * Fills in a zeroed verdict for each backup of the place. Appends a line to
- * `notes` for each that the retention alone would not keep.
+ * `notes` for each that the retention alone would not keep, and for each
+ * rival history.
  */
 enum status prune_spare_decide(struct survey *survey, const struct place *place,
     const struct backup_retention *retention, struct prune_verdict *verdicts,

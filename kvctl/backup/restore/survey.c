@@ -52,6 +52,17 @@ survey_add_timeline(struct survey *survey, struct place *place,
 	return branch;
 }
 
+static void
+adopt_epochs(struct branch *branch, const struct slot_table *table)
+{
+	for (const struct slot_range *range = slot_table_seek(table, 0);
+	     range != NULL; range = slot_table_seek(table, range->last + 1)) {
+		if (branch->epoch_min == 0 || range->epoch < branch->epoch_min)
+			branch->epoch_min = range->epoch;
+		branch->epoch_max = u64_max(branch->epoch_max, range->epoch);
+	}
+}
+
 void
 branch_adopt(struct branch *branch, const struct provenance *provenance)
 {
@@ -80,7 +91,8 @@ branch_adopt(struct branch *branch, const struct provenance *provenance)
 	branch->has_joined |= table->is_whole ||
 	    table->instance_id == branch->instance_id ||
 	    shard_fence_of(table) != FENCE_NONE;
-	branch->is_assigned |= table->instance_id == branch->instance_id;
+	if (table->instance_id == branch->instance_id)
+		adopt_epochs(branch, table);
 }
 
 static bool

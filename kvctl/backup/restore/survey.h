@@ -69,7 +69,9 @@ struct branch {
 	uint8_t deployment_id[DEPLOYMENT_ID_BYTES];
 	unsigned shard; /* 0: it is not known to be one */
 	bool has_joined; /* it has served as that shard */
-	bool is_assigned; /* its table names it, as after a rejoin */
+	/* Of the slots in the tables that name it; 0 if there are none: */
+	uint64_t epoch_min;
+	uint64_t epoch_max;
 	/* The last result of branch_inspect(): */
 	struct provenance inspected;
 	uint64_t inspected_ms;

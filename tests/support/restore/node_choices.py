@@ -54,7 +54,9 @@ class NodeChoices(ChoiceCase):
         for place in site.live_places().values():
             self.restores(place + "/node1", ["early"], *NOW)
 
-    def test_a_copy_succeeds_a_source_that_had_stopped(self) -> None:
+    def restore_after_a_stop(self) -> str:
+        """The copy has its source's name, and may be a drill or a recovery.
+        Returns a moment of the source."""
         site, source = self.site, self.start_node("kept")
         before = site.moment()
         write(source, ["mistake"])
@@ -65,10 +67,16 @@ class NodeChoices(ChoiceCase):
         site.pass_second()
         copy = self.start_node("new", node=self.restore_node("--until", before))
         site.catch_up([copy])
+        site.lose(copy)
+        return after
 
-        self.on_each_place(self.restores, ["kept", "new"], *NOW)
-        self.on_each_place(self.restores, ["kept", "new"])
+    def test_a_copy_with_its_sources_name_needs_a_choice(self) -> None:
+        after = self.restore_after_a_stop()
+        self.on_each_place(self.offers, ["kept", "mistake"], ["kept", "new"])
         self.on_each_place(self.restores, ["kept", "mistake"], "--until", after)
+        for place in self.site.live_places().values():
+            self.drop(place, ["kept", "mistake"])
+        self.on_each_place(self.restores, ["kept", "new"])
         self.on_each_place(self.lists, ["kept", "new"])
 
     def test_a_copy_beside_production_needs_a_choice(self) -> None:
@@ -157,6 +165,9 @@ class NodeChoices(ChoiceCase):
         site.catch_up([self.replace_node(*keys)[0]])
         self.on_each_place(self.offers, MANY, keys)
         for place in site.live_places().values():
+            self.assertEqual(self.expect(
+                0, "backup", "prune", place, "--keep-for", "1s").count(
+                    "never expire"), 1)
             self.drop(place, MANY)
         self.on_each_place(self.restores, keys)
 

@@ -85,6 +85,14 @@ lose_instance(struct past *past, uint64_t instance)
 }
 
 static void
+lose_line(struct past *past, unsigned line)
+{
+	for (size_t i = 0; i < past->node_count; i++)
+		if (past->nodes[i].line == line)
+			past->nodes[i].is_running = false;
+}
+
+static void
 replace(struct past *past, const struct past_node *lost)
 {
 	struct past_node empty = *lost;
@@ -99,9 +107,8 @@ replace(struct past *past, const struct past_node *lost)
 }
 
 /*
- * A drill restores a single store, or clones all shards, into the same places.
- * On its source's host, with an archive, and after the source's end, it would
- * be a recovery.
+ * A drill restores a single store, or all shards, into the same places. It may
+ * have its source's name. Its shards are a clone, or have run `rejoin --all`.
  */
 static void
 copy(struct past *past, const struct past_node *source)
@@ -110,11 +117,14 @@ copy(struct past *past, const struct past_node *source)
 	size_t count = past->node_count;
 	bool has_shard[PAST_SHARDS_MAX + 1] = {0};
 	bool has_archive = past->shard_count > 0 || happens(past, 2);
-	bool shares_host = happens(past, 2) && past->line_count == 2 &&
-	    !past->is_of_old_release &&
-	    (!has_archive || !past->has_archives ||
-		(source->is_running && past->member_count == 1));
+	bool shares_host = happens(past, 2) && !past->is_of_old_release;
+	bool is_clone = happens(past, 2);
+	/* `rejoin --all` uses the time. Drills are further apart than events. */
+	unsigned epoch_base = line * 3600;
 
+	/* Production may have stopped uploading, or may be down. */
+	if (happens(past, 2))
+		lose_line(past, source->line);
 	for (size_t i = 0; i < count; i++) {
 		struct past_node node = past->nodes[i];
 
@@ -122,6 +132,10 @@ copy(struct past *past, const struct past_node *source)
 			continue;
 		has_shard[node.shard] = true;
 		node.line = line;
+		if (is_clone)
+			node.deployment = line;
+		else
+			node.epoch_base = epoch_base;
 		node.has_archive = has_archive;
 		node.host = shares_host ? node.host : line;
 		node.instance = ++past->last_id;
@@ -144,7 +158,10 @@ begin_timeline(struct past *past, struct past_node *node)
 	start(past, next);
 }
 
-/* Restores a running node's store on its host, after the loss of all nodes. */
+/*
+ * Restores a running node's store on its host, after the loss of all nodes. The
+ * target shows the same as after a drill.
+ */
 static void
 recover(struct past *past, const struct past_node *lost)
 {
@@ -154,9 +171,7 @@ recover(struct past *past, const struct past_node *lost)
 		return;
 	lose_instance(past, lost->instance);
 	next.instance = ++past->last_id;
-	/* Without an archive, it looks like a drill. */
-	if (!lost->has_archive)
-		next.line = past->line_count++;
+	next.line = past->line_count++;
 	start(past, next);
 }
 
@@ -323,7 +338,7 @@ past_table(
     const struct past *past, const struct past_node *node, uint64_t time_ms)
 {
 	const uint8_t deployment[DEPLOYMENT_ID_BYTES] = {
-	    1, (uint8_t)node->line};
+	    1, (uint8_t)node->deployment};
 	struct slot_range ranges[PAST_BLOCKS];
 	uint64_t epochs[PAST_BLOCKS];
 	struct slot_table *table;
@@ -342,9 +357,11 @@ past_table(
 	for (size_t i = 0; i < past->move_count; i++)
 		apply_move(&past->moves[i], epochs[past->moves[i].block]++,
 		    time_ms, &ranges[past->moves[i].block], table);
-	for (unsigned i = 0; i < PAST_BLOCKS; i++)
+	for (unsigned i = 0; i < PAST_BLOCKS; i++) {
+		ranges[i].epoch += node->epoch_base;
 		if (ranges[i].state != SLOTS_ABSENT)
 			slot_table_set(table, &ranges[i]);
+	}
 	return table;
 }
 

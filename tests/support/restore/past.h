@@ -35,6 +35,8 @@ struct past_move {
 /* One node, from its start until its loss, restore or rollback. */
 struct past_node {
 	unsigned line; /* of writes; the nodes of one deployment share it */
+	unsigned deployment; /* only a clone gets another */
+	unsigned epoch_base; /* `rejoin --all` raises it */
 	unsigned shard; /* of its folder; 0 without shards */
 	unsigned member;
 	unsigned host; /* with `member`, its name */

@@ -270,7 +270,7 @@ class ShardChoices(ChoiceCase):
         drill.end_clean()
         production.start(init=False)
         for place in site.live_places().values():
-            self.restores(place, ["real", "drill"], shards=1)
+            self.refuses(place, "several histories")
             self.assertIn("another history", self.expect(
                 REFUSED, "shard", "backup", place, "--keep", "1", "--endpoint",
                 production.shard(1).endpoint(), later_s=0))

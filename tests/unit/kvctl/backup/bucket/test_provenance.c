@@ -76,6 +76,30 @@ the_file_has_the_specified_bytes_and_damage_reads_as_absent(void)
 }
 
 static void
+the_directory_has_the_specified_bytes(void)
+{
+	struct provenance provenance = make_example();
+	struct scratch scratch;
+	struct buffer bytes = {0};
+	struct error err;
+
+	scratch_init(&scratch);
+	provenance.directory_id = 0x0123456789abcdef;
+	ASSERT_OK(provenance_write(scratch.path, &provenance, &err), &err);
+	provenance_deinit(&provenance);
+	ASSERT_OK(small_file_read(file_system_real(), scratch.path,
+		      PROVENANCE_NAME, 1000, &bytes, &err),
+	    &err);
+	golden_compare("provenance-directory", buffer_slice(&bytes));
+	provenance_read(scratch.path, &provenance);
+	assert_is_example(&provenance);
+	CU_ASSERT_EQUAL(provenance.directory_id, 0x0123456789abcdef);
+	provenance_deinit(&provenance);
+	buffer_deinit(&bytes);
+	scratch_deinit(&scratch);
+}
+
+static void
 an_index_with_provenance_keeps_version_1(void)
 {
 	struct bucket_index index = {.position.name = "2026-12-21T03-00-07Z",
@@ -173,6 +197,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(
 		the_file_has_the_specified_bytes_and_damage_reads_as_absent),
+	    SUITE_CASE(the_directory_has_the_specified_bytes),
 	    SUITE_CASE(an_index_with_provenance_keeps_version_1),
 	    SUITE_CASE(a_mark_has_the_provenance_and_the_stop_or_only_the_node),
 	    SUITE_CASE(a_malformed_member_makes_the_provenance_absent),
