@@ -16,7 +16,7 @@
 enum exit_code shard_status_verify(
     const struct kvctl *kvctl, json_t *changes, unsigned number);
 
-/* The same for all shards, after the user has given up slots without an owner. */
+/* The same for all shards, if the user has accepted slots without an owner. */
 enum exit_code
 shard_status_verify_with_loss(const struct kvctl *kvctl, json_t *changes);
 

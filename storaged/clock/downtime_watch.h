@@ -1,7 +1,7 @@
 /*
- * downtime_watch - finds a node's last downtime (common/base/downtime.h), by which a
- * restored shard tells an old instance that wakes from one that kept serving
- * (workers/sharder/README.md, "Old instances").
+ * downtime_watch - finds a node's last downtime (common/base/downtime.h), by
+ * which a restored shard tells an old instance that wakes from one that kept
+ * serving (workers/sharder/README.md, "Old instances").
  *
  * Times are milliseconds since 1970.
  *

@@ -157,7 +157,7 @@ spare_needed(const struct lineage *lineage, const struct branch_list *tips,
 	return STATUS_OK;
 }
 
-/* Returns true if another history has begun in the place since the tip ended. */
+/* Returns true if another history has begun since the tip ended. */
 static bool
 has_later_rival(const struct branch_list *tips, const struct branch *tip)
 {

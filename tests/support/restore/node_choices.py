@@ -225,3 +225,16 @@ class NodeChoices(ChoiceCase):
             self.on_each_place(self.refuses, "missing|lacks", "--until", inside)
             self.on_each_place(self.restores, ["before"], "--until", before)
             self.on_each_place(self.restores, ["before", "after"], *NOW)
+
+
+class EarlyNodeChoices(NodeChoices):
+    """Releases up to 0.6.0 record no instance, so a restore looks like a
+    restart."""
+
+    test_a_copy_with_its_sources_name_needs_a_choice = None
+
+    def test_a_copy_succeeds_a_source_that_had_stopped(self) -> None:
+        after = self.restore_after_a_stop()
+        self.on_each_place(self.restores, ["kept", "new"])
+        self.on_each_place(self.restores, ["kept", "mistake"], "--until", after)
+        self.on_each_place(self.lists, ["kept", "new"])

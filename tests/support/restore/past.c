@@ -119,7 +119,7 @@ copy(struct past *past, const struct past_node *source)
 	bool has_archive = past->shard_count > 0 || happens(past, 2);
 	bool shares_host = happens(past, 2) && !past->is_of_old_release;
 	bool is_clone = happens(past, 2);
-	/* `rejoin --all` uses the time. Drills are further apart than events. */
+	/* `rejoin --all` uses the time. Drills are hours apart. */
 	unsigned epoch_base = line * 3600;
 
 	/* Production may have stopped uploading, or may be down. */
