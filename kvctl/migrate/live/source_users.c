@@ -9,6 +9,7 @@
 #include "common/client/redis/redis_address.h"
 #include "common/client/redis/redis_reply.h"
 #include "common/engine/command/key_space.h"
+#include "common/engine/command/system_keys.h"
 #include "common/protocols/access/user.h"
 #include "common/protocols/access/user_compare.h"
 #include "common/protocols/binary/frame_format.h"
@@ -234,6 +235,56 @@ take_user(struct setup_pass *pass, struct slice line, struct error *err)
 	return status;
 }
 
+static bool
+lists_user(const struct redis_reply *list, struct slice name)
+{
+	for (uint32_t i = 1; i < list->span; i++) {
+		struct slice line = list[i].text;
+		struct slice listed;
+
+		if (text_take(&line, "user ") &&
+		    text_cut_word(&line, &listed) && slice_equal(listed, name))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A cancelled cutover may have copied a user that the source has deleted since.
+ * Nothing tells it from the node's own users, so none is deleted.
+ */
+static void
+report_other_users(
+    const struct setup_pass *pass, const struct redis_reply *list)
+{
+	struct frame_request request = {.opcode = FRAME_OPCODE_SCAN,
+	    .database = SYSTEM_DATABASE,
+	    .end = slice_of_string(USER_KEYS_END)};
+	struct frame_reply reply = {
+	    .more = true, .next = slice_of_string(USER_KEY_PREFIX)};
+	struct buffer start = {0};
+	struct frame_entry entry;
+	struct error ignored;
+
+	while (reply.more) {
+		buffer_replace(&start, reply.next);
+		request.start = buffer_slice(&start);
+		/* A user who may not list users has not copied any. */
+		if (node_link_call(&pass->targets->targets->writer.link,
+			&request, &reply, &ignored) != STATUS_OK)
+			break;
+		while (frame_reply_next_entry(&reply.list, &entry))
+			if (text_take(&entry.key, USER_KEY_PREFIX) &&
+			    !lists_user(list, entry.key))
+				kvctl_note(
+				    "the node keeps its user %.*s, which "
+				    "%s does not have",
+				    TEXT_SHOWN(entry.key, USER_NAME_BYTES_MAX),
+				    pass->source->address->endpoint);
+	}
+	buffer_deinit(&start);
+}
+
 enum status
 source_users_run(struct setup_pass *pass, struct error *err)
 {
@@ -244,5 +295,8 @@ source_users_run(struct setup_pass *pass, struct error *err)
 	for (uint32_t i = 1; list != NULL && i < list->span; i++)
 		if (take_user(pass, list[i].text, err) != STATUS_OK)
 			return err->code;
+	if (list != NULL && pass->informs && setup_pass_has_node(pass) &&
+	    pass->targets->targets->writer.mark.phase == IMPORT_FOLLOWING)
+		report_other_users(pass, list);
 	return STATUS_OK;
 }

@@ -273,6 +273,9 @@ stream_applier_describe_left_out(
 	}
 }
 
+/* The writes of Redis's arrays, whose keys --skip TYPE omits. */
+#define ARRAY_COMMANDS "ARSET,ARMSET,ARINSERT,ARRING,ARSEEK,ARDEL,ARDELRANGE"
+
 /*
  * --skip HPEXPIREAT has no effect. Otherwise a field would keep the deadline of
  * the snapshot, and expire after the source has extended it.
@@ -280,8 +283,13 @@ stream_applier_describe_left_out(
 static bool
 is_skipped(const struct stream_applier *applier, struct slice name)
 {
+	const char *skipped = applier->options.skipped;
+
+	if (command_names_have(skipped, slice_of_string("TYPE")) &&
+	    command_names_have(ARRAY_COMMANDS, name))
+		return true;
 	return !slice_is_word(name, "HPEXPIREAT") &&
-	    command_names_have(applier->options.skipped, name);
+	    command_names_have(skipped, name);
 }
 
 static enum status
