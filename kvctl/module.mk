@@ -77,6 +77,7 @@ $(call library,kvctl,\
     migrate/import/import_redis.c migrate/import/import_scan.c \
     migrate/import/import_sources.c \
     migrate/import/import_verb.c migrate/import/redis_scan.c \
+    migrate/import/scan_fences.c \
     migrate/indexes/index_changes.c migrate/indexes/index_copy.c \
     migrate/indexes/index_info.c \
     migrate/live/live_compare.c migrate/live/live_compare_chunks.c \

@@ -78,7 +78,8 @@ find_obstacle(const struct fence_set *fences, const struct fence *fence)
 	FOR_EACH_FENCE(other, fences) {
 		if (fence_has_same_scope(other, fence))
 			return NULL;
-		if (fence_overlaps(other, fence))
+		if (fence_overlaps(other, fence) &&
+		    (other->kind != FENCE_SCAN || fence->kind != FENCE_SCAN))
 			return "another migration covers some of these keys; "
 			       "complete it, or end it with kvctl import "
 			       "--finish";
@@ -114,6 +115,7 @@ add_change(const struct frame_call *call, const struct fence *fence)
 	fence_written_key(fence, &key);
 	has_room = batch_builder_add(call->batch, &command) &&
 	    (call->request->delta == FRAME_FENCE_UPDATE ||
+		fence->kind == FENCE_SCAN ||
 		batch_builder_add(call->batch,
 		    &(struct command){.op = COMMAND_DELETE,
 			.database = SYSTEM_DATABASE,

@@ -2,6 +2,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
+#include "common/engine/command/import_keys.h"
 #include "common/protocols/access/rights.h"
 #include "frontend/binary/frame_call.h"
 #include "frontend/core/session/identity.h"
@@ -184,6 +185,9 @@ visit_entry(void *visitor, const struct tcp_entry *found)
 	    size > FRAME_EXPORT_WHOLE_BYTES_MAX;
 	struct error ignored;
 
+	if (import_entry_is_omitted(entry.key, entry.value,
+		step->store->time(step->store->context).resolves_held))
+		return;
 	step->bytes += entry.key.size + size;
 	if (buffer_size(&step->rest) > 0) {
 		/* One wait for the disk then serves the whole page. */

@@ -179,10 +179,10 @@ on_signal(int number)
 	was_signalled = number;
 }
 
-void
-kvctl_catch_signals(void)
+static void
+set_handler(void (*handler)(int number))
 {
-	struct sigaction action = {.sa_handler = on_signal};
+	struct sigaction action = {.sa_handler = handler};
 	struct sigaction hangup;
 
 	sigaction(SIGINT, &action, NULL);
@@ -191,6 +191,20 @@ kvctl_catch_signals(void)
 	if (sigaction(SIGHUP, NULL, &hangup) != 0 ||
 	    hangup.sa_handler != SIG_IGN)
 		sigaction(SIGHUP, &action, NULL);
+}
+
+void
+kvctl_catch_signals(void)
+{
+	set_handler(on_signal);
+}
+
+void
+kvctl_release_signals(void)
+{
+	set_handler(SIG_DFL);
+	if (was_signalled != 0)
+		raise(was_signalled);
 }
 
 bool

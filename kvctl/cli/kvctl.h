@@ -130,6 +130,8 @@ kvctl_has_key_range(const struct kvctl *kvctl)
 /* Has signals that would end the program be told by the next function. */
 void kvctl_catch_signals(void);
 bool kvctl_is_interrupted(void);
+/* Undoes that. A signal that has arrived meanwhile ends the program now. */
+void kvctl_release_signals(void);
 
 /*
  * Why the node takes no writes, "" if it does. Borrowed. Extends `server` by

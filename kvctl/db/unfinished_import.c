@@ -36,6 +36,7 @@ has_mark(const char *directory)
 	bool is_found = false;
 	const struct db_dump_options options = {.database = DB_DUMP_ALL,
 	    .prefix = slice_of_string(IMPORT_MARK_PREFIX),
+	    .shows_imports = true,
 	    .now_ms = clock_wall_ms(&clock_system),
 	    .on_entry = stop_at_mark,
 	    .context = &is_found};

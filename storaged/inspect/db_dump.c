@@ -4,7 +4,10 @@
 #include <string.h>
 
 #include "common/base/buffer.h"
+#include "common/engine/command/fence.h"
+#include "common/engine/command/import_keys.h"
 #include "common/engine/command/stamp.h"
+#include "common/engine/command/system_keys.h"
 #include "common/engine/lsm/memtable/memtable_reader.h"
 #include "common/engine/lsm/record/iterator.h"
 #include "common/engine/lsm/record/range_set.h"
@@ -35,6 +38,8 @@ struct dump {
 	struct data_folder *folder;
 	struct offline_store *store;
 	struct slot_table *slots; /* NULL: no key is foreign */
+	struct fence_set
+	    *fences; /* of the held deadlines; NULL: there are none */
 	struct buffer start; /* of keys shown */
 	struct buffer end;
 	unsigned database; /* under way */
@@ -195,7 +200,8 @@ on_live_entry(void *context, const struct entry *entry)
 {
 	struct dump *dump = context;
 
-	show_entry(dump, entry);
+	if (dump->options->shows_imports || !import_key_is_reserved(entry->key))
+		show_entry(dump, entry);
 	return !dump->ended;
 }
 
@@ -211,13 +217,74 @@ dump_database(struct dump *dump, struct error *err)
 	    .now_ms =
 		stamp_start_alone(clock_ms, dump->options->now_ms, 0).last_ms,
 	    .slots = dump->slots,
+	    .fences = dump->fences,
 	    .on_entry = on_live_entry,
 	    .context = dump,
 	    .failure = &dump->elements.failure,
 	};
 
-	dump->elements.now_ms = scan.now_ms;
+	dump->elements.now_ms =
+	    hash_field_time(scan.now_ms, dump->fences != NULL);
 	return offline_store_scan(dump->store, &scan, err);
+}
+
+static bool
+stop_at_mark(void *context, const struct entry *entry)
+{
+	bool *is_found = context;
+
+	*is_found = import_value_is_mark(entry->value);
+	return !*is_found;
+}
+
+static bool
+is_of_import(void *context, const struct fence *fence)
+{
+	return fence->kind == FENCE_IMPORT;
+}
+
+static bool
+decode_fences(void *context, const struct entry *entry)
+{
+	struct fence_set **out = context;
+
+	*out = fence_set_decode(entry->value, is_of_import, NULL);
+	return false;
+}
+
+/* Sets `fences` if the store has an unfinished import. */
+static enum status
+find_held_keys(struct dump *dump, struct error *err)
+{
+	bool has_mark = false;
+	struct offline_scan marks = {
+	    .range = {slice_of_string(IMPORT_MARK_PREFIX),
+		slice_of_string(IMPORT_MARK_PREFIX "\xff")},
+	    .on_entry = stop_at_mark,
+	    .context = &has_mark};
+	const struct offline_scan fences = {.database = SYSTEM_DATABASE,
+	    .range = {slice_of_string(FENCES_KEY),
+		slice_of(FENCES_KEY, sizeof(FENCES_KEY))},
+	    .on_entry = decode_fences,
+	    .context = &dump->fences};
+	struct buffer all = {0};
+
+	for (; !has_mark && marks.database <= DATABASE_MAX; marks.database++)
+		if (offline_store_scan(dump->store, &marks, err) != STATUS_OK)
+			return err->code;
+	if (!has_mark)
+		return STATUS_OK;
+	if (offline_store_scan(dump->store, &fences, err) != STATUS_OK)
+		return err->code;
+	if (dump->fences != NULL)
+		return STATUS_OK;
+	/* Release 0.7.0 has no fence. Cover all keys, as --finish does. */
+	fence_encode(&(struct fence){.kind = FENCE_IMPORT,
+			 .last_database = DATABASE_MAX},
+	    &all);
+	dump->fences = fence_set_decode(buffer_slice(&all), is_of_import, NULL);
+	buffer_deinit(&all);
+	return STATUS_OK;
 }
 
 static enum status
@@ -228,6 +295,8 @@ dump_live(struct dump *dump, struct error *err)
 	enum status status =
 	    offline_store_slots(dump->store, &dump->slots, err);
 
+	if (status == STATUS_OK && !dump->options->shows_imports)
+		status = find_held_keys(dump, err);
 	if (dump->options->shard != NULL && dump->slots != NULL &&
 	    !dump->slots->is_whole)
 		*dump->options->shard = dump->slots->shard;
@@ -236,6 +305,7 @@ dump_live(struct dump *dump, struct error *err)
 	     dump->database++)
 		status = dump_database(dump, err);
 	slot_table_close(dump->slots);
+	fence_set_close(dump->fences);
 	return status;
 }
 
@@ -441,6 +511,7 @@ db_dump_may_have_prefix(struct data_folder *folder, struct slice prefix)
 	struct prefix_search search = {.prefix = prefix};
 	const struct db_dump_options options = {.database = DB_DUMP_ALL,
 	    .prefix = prefix,
+	    .shows_imports = true,
 	    .on_entry = note_entry,
 	    .context = &search};
 	struct journal_recovery recovery;

@@ -57,6 +57,11 @@ struct db_dump_options {
 	struct slice end; /* the first that is not; empty: none */
 	uint64_t limit; /* entries; 0: all */
 	bool raw;
+	/*
+	 * Shows an unfinished import as it is stored, as `raw` does. Otherwise
+	 * its own keys are left out, and held deadlines have their true values.
+	 */
+	bool shows_imports;
 	uint64_t now_ms; /* by the wall clock; expiry is judged as at a start */
 	/* False ends the dump. */
 	bool (*on_entry)(void *context, const struct db_dump_entry *entry);

@@ -458,6 +458,9 @@ scan_range(const struct offline_store *store, const struct offline_scan *scan,
 	enum status status = STATUS_OK;
 	bool goes_on = true;
 
+	if (scan->fences != NULL)
+		view_scan_resolve_held(
+		    view_scan, scan->fences, *apply_spaces(store->apply));
 	while (status == STATUS_OK && !page.is_end && goes_on) {
 		status = view_scan_read(view_scan, &limits, &page, err);
 		for (size_t i = 0;

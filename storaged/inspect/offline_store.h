@@ -33,6 +33,7 @@
 struct catalog;
 struct data_folder;
 struct entry;
+struct fence_set;
 struct memtable_reader;
 struct offline_store;
 struct slot_table;
@@ -79,6 +80,7 @@ struct offline_scan {
 	struct key_range range; /* of keys as its users have them */
 	uint64_t now_ms;
 	struct slot_table *slots; /* if not NULL, foreign keys are skipped */
+	struct fence_set *fences; /* if not NULL, held deadlines are resolved */
 	/* Gets the live entries, in order, with such keys; false ends it. */
 	bool (*on_entry)(void *context, const struct entry *entry);
 	void *context;

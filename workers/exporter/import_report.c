@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "common/codec/json_text.h"
+#include "common/engine/command/import_keys.h"
 #include "common/engine/lsm/view/view_scan.h"
 #include "common/engine/reader/key_reader.h"
 
-#define MARK_PREFIX "kvctl:import:"
 #define MARK_BYTES_MAX 300
 #define FAILED " failed "
 
@@ -50,8 +50,8 @@ import_report_append(
 	    .entries_max = IMPORT_REPORT_MAX,
 	    .bytes_max = 1u << 20,
 	    .steps_max = VIEW_SCAN_STEPS_DEFAULT};
-	const struct key_range range = {
-	    slice_of_string(MARK_PREFIX), slice_of_string(MARK_PREFIX "\xff")};
+	const struct key_range range = {slice_of_string(IMPORT_MARK_PREFIX),
+	    slice_of_string(IMPORT_MARK_PREFIX "\xff")};
 	struct key_reader reader = {.view = view};
 	const char *comma = "";
 

@@ -1,6 +1,7 @@
 #include "workers/saver/store_dump.h"
 
 #include "common/engine/command/catalog_flush.h"
+#include "common/engine/command/import_keys.h"
 #include "common/base/limits.h"
 #include "common/os/file.h"
 #include "common/engine/reader/tcp_reader.h"
@@ -148,6 +149,8 @@ visit_key(void *context, const struct tcp_entry *entry)
 	struct error err;
 
 	if (dump->failure.code == STATUS_OK &&
+	    !import_entry_is_omitted(entry->key, entry->value,
+		dump->store.time(dump->store.context).resolves_held) &&
 	    write_key(dump, entry, &err) != STATUS_OK)
 		error_copy(&dump->failure, &err);
 }

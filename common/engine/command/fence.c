@@ -42,8 +42,7 @@ fence_decode(struct slice *bytes, struct fence *out)
 {
 	uint8_t kind;
 
-	if (!u8_take(bytes, &kind) ||
-	    (kind != FENCE_IMPORT && kind != FENCE_EXPORT))
+	if (!u8_take(bytes, &kind) || kind < FENCE_IMPORT || kind > FENCE_SCAN)
 		return false;
 	out->kind = (enum fence_kind)kind;
 	return u8_take(bytes, &out->flags) &&
@@ -61,6 +60,10 @@ fence_decode(struct slice *bytes, struct fence *out)
 bool
 fence_has_same_scope(const struct fence *fence, const struct fence *other)
 {
+	if ((fence->kind == FENCE_SCAN || other->kind == FENCE_SCAN) &&
+	    (fence->kind != other->kind ||
+		!slice_equal(fence->mark_key, other->mark_key)))
+		return false;
 	return fence->first_database == other->first_database &&
 	    (fence->first_database == fence->last_database) ==
 	    (other->first_database == other->last_database) &&
@@ -133,6 +136,10 @@ fence_covers(const struct fence *fence, const struct command *command)
 const char *
 fence_refusal(const struct fence *fence)
 {
+	if (fence->kind == FENCE_SCAN)
+		return "the imported keys are read-only until import --scan "
+		       "has "
+		       "completed; to abandon it, run kvctl import --finish";
 	return fence->kind == FENCE_IMPORT
 	    ? "the imported keys are read-only until the cutover; to abandon "
 	      "the migration, run kvctl import --finish"

@@ -33,6 +33,7 @@
 enum fence_kind {
 	FENCE_IMPORT = 1, /* its keys have held deadlines */
 	FENCE_EXPORT = 2, /* the clients have gone back to a Redis */
+	FENCE_SCAN = 3, /* of import --scan; these may overlap each other */
 };
 
 /* These bits are part of the encoding. */
@@ -40,8 +41,6 @@ enum fence_flag {
 	FENCE_COVERS_LIBRARIES = 0x01,
 	/* Clients may have written in the range since the import began. */
 	FENCE_HAS_CLIENT_WRITES = 0x02,
-	/* The import began without a fence, so nothing is known of clients. */
-	FENCE_IS_LATE = 0x04,
 };
 
 /* The databases and the keys are its scope, which identifies it. */
@@ -52,7 +51,10 @@ struct fence {
 	uint8_t last_database;
 	struct key_range keys;
 	uint64_t open_until_ms; /* clients may write before this time */
-	/* If set, the fence is void without this key in first_database. */
+	/*
+	 * If set, an import's fence is void without this key in first_database.
+	 * A scan has the name of its source here, which is part of its scope.
+	 */
 	struct slice mark_key;
 };
 

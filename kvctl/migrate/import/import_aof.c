@@ -187,7 +187,7 @@ begin(struct aof_import *import, struct error *err)
 	    import->is_truncated && !arguments_has(arguments, OPTION_PARTIAL);
 	struct target_set *set = &import->targets;
 	bool has_keys = false;
-	bool is_late = false;
+	bool has_writes = false;
 
 	name_copy(&import->files, &mark.copy);
 	/* For a single store, the user needs no right to CONFIG. */
@@ -198,14 +198,15 @@ begin(struct aof_import *import, struct error *err)
 	    target_set_check_shards(set, err) != STATUS_OK)
 		return err->code;
 	if (is_resumable(import, mark.copy)) {
-		if (target_fences_raise(set, false, err) != STATUS_OK ||
-		    target_fences_find_writes(
-			set, FENCE_IS_LATE, &is_late, err) != STATUS_OK)
+		if (target_fences_raise(set, false, err) != STATUS_OK)
 			return err->code;
-		if (!is_late)
-			return STATUS_OK;
 		if (!replaces)
-			return target_fences_refuse_resume(err);
+			return target_fences_check_resume(set, err);
+		if (target_fences_find_writes(set, &has_writes, err) !=
+		    STATUS_OK)
+			return err->code;
+		if (!has_writes)
+			return STATUS_OK;
 	}
 	/* A store in use is not fenced. Writes may arrive until it is. */
 	if (find_keys(set, &has_keys, err) != STATUS_OK ||

@@ -290,27 +290,17 @@ raise_fences(struct live_group *group, struct error *err)
 {
 	struct target_set *targets = &group->imports->targets;
 	bool has_writes = false;
-	bool is_late = false;
 
 	FOR_EACH_IMPORT(live, group)
 		if (target_fences_raise(&live->targets, false, err) !=
 		    STATUS_OK)
 			return err->code;
-	if (target_fences_find_writes(targets, FENCE_IS_LATE, &is_late, err) !=
-		STATUS_OK ||
-	    target_fences_find_writes(targets, FENCE_HAS_CLIENT_WRITES,
-		&has_writes, err) != STATUS_OK)
+	if (!arguments_has(group->imports->kvctl->arguments, OPTION_REPLACE))
+		return target_fences_check_resume(targets, err);
+	if (target_fences_find_writes(targets, &has_writes, err) != STATUS_OK)
 		return err->code;
-	if (is_late &&
-	    !arguments_has(group->imports->kvctl->arguments, OPTION_REPLACE))
-		return target_fences_refuse_resume(err);
 	FOR_EACH_IMPORT(live, group)
-		live->needs_snapshot = is_late;
-	if (has_writes && !is_late)
-		kvctl_warn(
-		    "clients may have written to the node, in a cancelled "
-		    "cutover; --compare all finds such keys, and a full resync "
-		    "needs --replace");
+		live->needs_snapshot = has_writes;
 	return STATUS_OK;
 }
 
@@ -322,6 +312,11 @@ begin(struct live_group *group)
 	    arguments_has(group->imports->kvctl->arguments, OPTION_SWITCH);
 	struct error err;
 
+	/* Clients may have moved, so neither side is changed before this. */
+	if (!arguments_has(group->imports->kvctl->arguments, OPTION_REPLACE) &&
+	    target_fences_check_resume(&group->imports->targets, &err) !=
+		STATUS_OK)
+		return kvctl_fail(&err);
 	FOR_EACH_IMPORT(live, group) {
 		enum exit_code code;
 
@@ -345,7 +340,7 @@ begin(struct live_group *group)
 			return kvctl_fail(&err);
 	/* The masters of a Redis Cluster share the fences. */
 	FOR_EACH_IMPORT(live, group)
-		if (target_fences_accept_late(&live->targets, &err) !=
+		if (target_fences_forget_writes(&live->targets, &err) !=
 		    STATUS_OK)
 			return kvctl_fail(&err);
 	import_print("following %s", group->address.endpoint);

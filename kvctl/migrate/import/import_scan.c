@@ -9,9 +9,12 @@
 
 #include "common/codec/checksum.h"
 #include "common/client/moment.h"
+#include "common/client/redis/redis_server.h"
+#include "kvctl/cli/advice.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cli/progress.h"
 #include "kvctl/connect/redis_login.h"
+#include "kvctl/migrate/formats/import_contents.h"
 #include "kvctl/migrate/live/source_setup.h"
 #include "kvctl/migrate/live/spool_directory.h"
 #include "kvctl/migrate/loader/import_run.h"
@@ -20,14 +23,111 @@
 #include "common/client/failover.h"
 #include "kvctl/migrate/import/redis_scan.h"
 
+/* -- Fences -- */
+
+bool
+import_scan_needs_fences(const struct kvctl *kvctl)
+{
+	return !import_is_check(kvctl) &&
+	    !arguments_has(kvctl->arguments, OPTION_IF_ABSENT);
+}
+
+/* `has_keys` is indexed by the databases of the source. */
+static enum status
+raise_fences(struct import_scan *scan, const bool *has_keys, struct error *err)
+{
+	const struct kvctl *kvctl = scan->kvctl;
+	bool replaces = arguments_has(kvctl->arguments, OPTION_REPLACE);
+	int only = arguments_has(kvctl->arguments, OPTION_DB)
+	    ? kvctl->database
+	    : scan->address.database;
+	bool is_target[DATABASE_MAX + 1];
+
+	if (!import_scan_needs_fences(kvctl))
+		return STATUS_OK;
+	for (int i = 0; i <= (int)DATABASE_MAX; i++)
+		is_target[i] = only >= 0 ? i == only : replaces || has_keys[i];
+	scan->fences.pattern = (struct fence){.kind = FENCE_SCAN,
+	    .flags = replaces && only < 0 && import_takes_libraries(kvctl)
+		? FENCE_COVERS_LIBRARIES
+		: 0,
+	    .keys = {buffer_slice(&kvctl->keys.start),
+		buffer_slice(&kvctl->keys.end)},
+	    .mark_key = slice_of_string(scan->name)};
+	return scan_fences_raise(&scan->fences, is_target, err);
+}
+
+enum status
+import_scan_fence_copy(struct import_scan *scan,
+    const struct import_contents *contents, struct error *err)
+{
+	bool has_keys[DATABASE_MAX + 1] = {0};
+
+	for (unsigned i = 0; i <= DATABASE_MAX; i++)
+		for (unsigned type = 0; type <= VALUE_TYPE_MAX; type++)
+			has_keys[i] |= contents->keys[i][type] > 0;
+	return raise_fences(scan, has_keys, err);
+}
+
+static void
+end_fences(struct import_scan *scan)
+{
+	struct error err;
+
+	if (!scan->fences.is_raised)
+		return;
+	if (!scan->has_ended &&
+	    (scan->has_written ||
+		(scan->was_there && scan->fences.is_inherited)))
+		import_print(
+		    "the imported keys stay read-only until the import "
+		    "is complete; %s abandons it",
+		    ADVICE("import --finish"));
+	else if (scan_fences_remove(&scan->fences, &err) != STATUS_OK)
+		kvctl_shortfall(
+		    "the target may still refuse writes (%s); %s ends that",
+		    err.text, ADVICE("import --finish"));
+	scan->fences.is_raised = false;
+}
+
+/* -- The copy -- */
+
+struct copying {
+	struct import_scan *scan;
+	struct progress progress;
+};
+
+/* After a signal, removes the fences and ends the program. */
+static void
+stop_if_interrupted(struct import_scan *scan)
+{
+	if (!kvctl_is_interrupted())
+		return;
+	progress_clear();
+	end_fences(scan);
+	kvctl_release_signals();
+}
+
+static enum status
+begin_copy(
+    void *context, const struct redis_databases *databases, struct error *err)
+{
+	struct copying *copying = context;
+
+	if (import_scan_needs_fences(copying->scan->kvctl))
+		kvctl_catch_signals();
+	return raise_fences(copying->scan, databases->has_keys, err);
+}
+
 static void
 show(void *context, const struct redis_scan_counts *counts)
 {
-	struct progress *progress = context;
+	struct copying *copying = context;
 
-	progress->keys = counts->keys;
-	progress->bytes = counts->bytes;
-	progress_show(progress);
+	stop_if_interrupted(copying->scan);
+	copying->progress.keys = counts->keys;
+	copying->progress.bytes = counts->bytes;
+	progress_show(&copying->progress);
 }
 
 static void
@@ -65,9 +165,10 @@ find_place(const struct kvctl *kvctl, const struct redis_address *address,
 		snprintf(scope, sizeof(scope), "-%016" PRIx64,
 		    checksum64(prefix, (uint64_t)address->database));
 	redis_address_name(address, name);
-	size = snprintf(out->path, sizeof(out->path), "%s%simport-%s%s.rdb",
+	snprintf(out->name, sizeof(out->name), "%s%s", name, scope);
+	size = snprintf(out->path, sizeof(out->path), "%s%simport-%s.rdb",
 	    folder != NULL ? folder : spool_directory_default(),
-	    folder != NULL ? "/" : "", name, scope);
+	    folder != NULL ? "/" : "", out->name);
 	if (size >= (int)sizeof(out->path) ||
 	    snprintf(shard_path, PATH_BYTES_MAX, "%s.shard", out->path) >=
 		PATH_BYTES_MAX)
@@ -100,7 +201,7 @@ copy(const struct kvctl *kvctl, struct target_set *targets,
     struct import_scan *out, struct error *err)
 {
 	const struct redis_address *address = &out->address;
-	struct progress progress = {.started_ms = moment_ms()};
+	struct copying copying = {out, {.started_ms = moment_ms()}};
 	char shard_path[PATH_BYTES_MAX];
 	const struct redis_scan_options options = {.address = address,
 	    .timeout_ms = kvctl->timeout_ms,
@@ -116,8 +217,9 @@ copy(const struct kvctl *kvctl, struct target_set *targets,
 		? report_left_out
 		: NULL,
 	    .on_index_left_out = report_index,
+	    .on_begin = begin_copy,
 	    .on_progress = show,
-	    .context = &progress};
+	    .context = &copying};
 	struct redis_scan_counts counts;
 	enum status status;
 
@@ -143,6 +245,8 @@ copy(const struct kvctl *kvctl, struct target_set *targets,
 	    "copying key by key; changes on %s from now on may be missed",
 	    address->endpoint);
 	status = redis_scan_copy(&options, &counts, err);
+	stop_if_interrupted(out);
+	kvctl_release_signals();
 	progress_clear();
 	if (counts.has_indexes)
 		kvctl_warn("FT.INFO does not report the aliases of search "
@@ -169,7 +273,7 @@ import_scan_copy(const struct kvctl *kvctl, const char *url,
 {
 	struct error err;
 
-	*out = (struct import_scan){0};
+	*out = (struct import_scan){.kvctl = kvctl, .fences.targets = targets};
 	if (redis_login_take(kvctl->arguments, url, &out->address, &err) !=
 	    STATUS_OK)
 		return kvctl_say(EXIT_MISUSED, "%s", err.text);
@@ -180,6 +284,7 @@ import_scan_copy(const struct kvctl *kvctl, const char *url,
 void
 import_scan_deinit(struct import_scan *scan)
 {
+	end_fences(scan);
 	redis_address_deinit(&scan->address);
 }
 
@@ -196,8 +301,9 @@ import_scan_copy_setup(const struct kvctl *kvctl,
 }
 
 void
-import_scan_end(const struct import_scan *scan)
+import_scan_end(struct import_scan *scan)
 {
+	scan->has_ended = true;
 	unlink(scan->path);
 	import_print(
 	    "changes on the source since %s may be missing", scan->begun);

@@ -237,14 +237,15 @@ take_as_aof(const struct import_options *options)
 }
 
 /*
- * Writes the entries of the file, and reports the result. `database` is the
- * only one that the file can have, or -1.
+ * Writes the entries of the file, and reports the result. `scan` has made the
+ * file, or is NULL.
  */
 static enum exit_code
-write_file(
-    struct import_options options, int database, struct import_counts *counts)
+write_file(struct import_options options, struct import_scan *scan,
+    struct import_counts *counts)
 {
-	struct import_replacement replacement = {.database = database};
+	struct import_replacement replacement = {
+	    .database = scan != NULL ? scan->address.database : -1};
 	const struct kvctl *kvctl = options.kvctl;
 	struct import_counts first;
 	enum exit_code code = EXIT_DONE;
@@ -259,6 +260,10 @@ write_file(
 			code = plan_replacement(&options, &first, &replacement);
 		if (code != EXIT_DONE)
 			return code;
+		if (scan != NULL &&
+		    import_scan_fence_copy(scan, options.contents, &err) !=
+			STATUS_OK)
+			return kvctl_fail(&err);
 		if (has_option(&options, OPTION_REPLACE))
 			options.replacement = &replacement;
 	}
@@ -280,7 +285,7 @@ write_file(
 }
 
 static enum exit_code
-write_scan(struct import_options *options, const struct import_scan *scan)
+write_scan(struct import_options *options, struct import_scan *scan)
 {
 	struct import_counts counts = {0};
 	enum exit_code code;
@@ -291,7 +296,8 @@ write_scan(struct import_options *options, const struct import_scan *scan)
 		    "Cluster's other masters; empty the node first instead");
 	options->path = scan->path;
 	options->goes_on = scan->was_there;
-	code = write_file(*options, scan->address.database, &counts);
+	code = write_file(*options, scan, &counts);
+	scan->has_written = counts.written > 0 || counts.can_resume;
 	if (code == EXIT_DONE && !options->is_dry_run)
 		import_scan_copy_setup(options->kvctl, scan, options->targets);
 	if (counts.can_resume)
@@ -314,10 +320,14 @@ import_by_scan(struct import_options *options)
 	const struct kvctl *kvctl = options->kvctl;
 	struct import_scan scan = {0};
 	enum exit_code code = EXIT_DONE;
+	bool needs_fences = import_scan_needs_fences(kvctl);
 	struct error ignored;
 
+	options->targets->passes_fences = needs_fences;
+	options->targets->pattern.name =
+	    needs_fences ? IMPORT_CLIENT_NAME : NULL;
 	/* Finds a shard that is down before the whole source is read. */
-	if (node_client_probe(kvctl, &ignored) == STATUS_OK)
+	if (needs_fences || node_client_probe(kvctl, &ignored) == STATUS_OK)
 		code = import_open_targets(kvctl, options->targets);
 	if (code == EXIT_DONE)
 		code = import_scan_copy(
@@ -332,7 +342,7 @@ static enum exit_code
 read_file(struct import_options *options)
 {
 	struct import_counts counts = {0};
-	enum exit_code code = write_file(*options, -1, &counts);
+	enum exit_code code = write_file(*options, NULL, &counts);
 
 	if (counts.can_resume)
 		import_print("the import is not complete; the same command "

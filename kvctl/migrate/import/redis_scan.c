@@ -201,7 +201,7 @@ copy_page(struct scan *scan, struct slice keys, struct error *err)
 				return err->code;
 			/* It may have gone by now, or be no data. */
 			if (reply->type != REDIS_REPLY_TEXT ||
-			    slice_starts_with(key, slice_of_string(EXPORT_KEY)))
+			    !redis_export_is_data(key))
 				continue;
 			bytes += reply->text.size;
 			if (add_entry(scan, key, ttl_ms, reply->text, err) !=
@@ -444,17 +444,22 @@ static enum status
 copy_databases(struct scan *scan, struct error *err)
 {
 	int only = scan->options->address->database;
-	struct redis_databases databases;
+	struct redis_databases databases = {0};
 
-	if (only >= 0)
-		return copy_database(scan, (unsigned)only, err);
-	if (redis_server_databases(scan->client, &databases, err) != STATUS_OK)
+	if (only < 0 &&
+	    redis_server_databases(scan->client, &databases, err) != STATUS_OK)
 		return err->code;
 	if (databases.last > UINT8_MAX)
 		return error_set(err, STATUS_INVALID,
 		    "the source has keys in databases above 255; name the "
 		    "database to copy, as in redis://host:6379/0");
 	/* Kvrocks reports no keys until DBSIZE SCAN has counted them. */
+	databases.has_keys[0] |= databases.last < 0;
+	if (scan->options->on_begin(scan->options->context, &databases, err) !=
+	    STATUS_OK)
+		return err->code;
+	if (only >= 0)
+		return copy_database(scan, (unsigned)only, err);
 	for (unsigned i = 0; i < 256; i++)
 		if ((i == 0 || databases.has_keys[i]) &&
 		    copy_database(scan, i, err) != STATUS_OK)

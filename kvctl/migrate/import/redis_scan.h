@@ -19,6 +19,7 @@
 #include "common/base/status.h"
 
 struct redis_address;
+struct redis_databases;
 
 struct redis_scan_counts {
 	uint64_t keys;
@@ -40,6 +41,9 @@ struct redis_scan_options {
 	void (*on_left_out)(struct slice key);
 	/* Gets each index that the file records as omitted. */
 	void (*on_index_left_out)(struct slice name, const struct error *err);
+	/* Gets the databases to copy, before any key is read. */
+	enum status (*on_begin)(void *context,
+	    const struct redis_databases *databases, struct error *err);
 	/* Called after each write to the file. */
 	void (*on_progress)(
 	    void *context, const struct redis_scan_counts *counts);

@@ -155,9 +155,8 @@ check_client_writes(struct live_import *live, struct error *err)
 
 	if (has_replace(live))
 		return STATUS_OK;
-	if (target_fences_find_writes(&live->targets,
-		FENCE_HAS_CLIENT_WRITES | FENCE_IS_LATE, &has_writes,
-		err) != STATUS_OK)
+	if (target_fences_find_writes(&live->targets, &has_writes, err) !=
+	    STATUS_OK)
 		return err->code;
 	if (!has_writes)
 		return STATUS_OK;

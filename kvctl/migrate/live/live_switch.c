@@ -11,8 +11,10 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "common/os/clock.h"
 #include "common/client/moment.h"
+#include "kvctl/cli/arguments.h"
 #include "kvctl/migrate/live/live_import.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/migrate/live/source_check.h"
@@ -286,6 +288,75 @@ record_decision(struct live_import *live, struct error *err)
 	return target_marks_write(&live->targets, &mark, err);
 }
 
+/* -- The way back -- */
+
+static struct redis_export_options
+way_back(const struct live_import *live)
+{
+	const struct kvctl *kvctl = live->kvctl;
+
+	return (struct redis_export_options){.address = &live->master,
+	    .nodes = node_client_nodes(kvctl),
+	    .database = live->scope.database < 0 ? -1 : live->scope.target,
+	    .target_database = (unsigned)live->scope.database,
+	    .prefix = buffer_slice(&kvctl->keys.prefix),
+	    .has_bounds = arguments_has(kvctl->arguments, OPTION_START) ||
+		arguments_has(kvctl->arguments, OPTION_END)};
+}
+
+/* Prepares for exporting the changes after the cutover back to the source. */
+static void
+prepare_way_back(struct live_import *live)
+{
+	const struct redis_export_options options = way_back(live);
+	struct error err;
+
+	if (redis_export_prepare(&options, &err) == STATUS_OK)
+		live->has_export_key = true;
+	else
+		kvctl_warn("kvctl export will not be able to resume from "
+			   "the cutover: %s",
+		    err.text);
+}
+
+static void
+cancel_way_back(struct live_import *live)
+{
+	const struct redis_export_options options = way_back(live);
+	struct buffer key = {0};
+	struct error err;
+
+	redis_export_position_key(&options, &key);
+	if (redis_source_delete(&live->source,
+		options.database < 0 ? 0 : options.target_database,
+		buffer_slice(&key), &err) != STATUS_OK)
+		import_print("cannot delete the key %.*s from the source: %s",
+		    TEXT_SHOWN(buffer_slice(&key), KEY_BYTES_MAX), err.text);
+	buffer_deinit(&key);
+}
+
+/* The position of the way back was replicated from the source, too. */
+static enum status
+remove_copied_position(struct live_import *live, struct error *err)
+{
+	const struct redis_export_options options = way_back(live);
+	unsigned database = (unsigned)live->scope.target;
+	enum status status = STATUS_OK;
+	const struct redis_reply *reply;
+	struct buffer bytes = {0};
+	struct slice key;
+
+	redis_export_position_key(&options, &bytes);
+	key = buffer_slice(&bytes);
+	if (kvctl_has_key(live->kvctl, key))
+		status = node_link_request(
+		    &target_set_find(&live->targets, database, key)
+			 ->writer.link,
+		    database, WORDS(slice_of_string("DEL"), key), &reply, err);
+	buffer_deinit(&bytes);
+	return status;
+}
+
 /* -- After the decision -- */
 
 static enum status
@@ -303,16 +374,8 @@ remove_fences(struct live_import *live, struct error *err)
 static enum status
 remove_mark_and_spool(struct live_import *live, struct error *err)
 {
-	const struct slice key = slice_of_string(EXPORT_KEY);
-	unsigned database = (unsigned)live->scope.target;
-	struct import_target *owner =
-	    target_set_find(&live->targets, database, key);
-	const struct redis_reply *reply;
-
-	/* The position of the way back was replicated from the source, too. */
 	if (live == live->group->imports &&
-	    node_link_request(&owner->writer.link, database,
-		WORDS(slice_of_string("DEL"), key), &reply, err) != STATUS_OK)
+	    remove_copied_position(live, err) != STATUS_OK)
 		return err->code;
 	if (target_marks_delete(&live->targets, err) != STATUS_OK)
 		return err->code;
@@ -380,16 +443,16 @@ static enum status
 drain_spool(struct live_import *live, struct error *err)
 {
 	const struct import_mark before = live_import_mark(live);
-	bool is_late;
+	bool has_writes;
 
-	if (target_fences_find_writes(
-		&live->targets, FENCE_IS_LATE, &is_late, err) != STATUS_OK ||
+	if (target_fences_find_writes(&live->targets, &has_writes, err) !=
+		STATUS_OK ||
 	    live_import_drain(live, err) != STATUS_OK)
 		return err->code;
-	if (is_late && live_import_mark(live).position != before.position)
+	if (has_writes && live_import_mark(live).position != before.position)
 		kvctl_shortfall("%s may have overwritten newer writes of "
-				"clients, which release 0.7.0 did not refuse "
-				"during its import",
+				"clients, made in a cancelled cutover or under "
+				"release 0.7.0",
 		    live->folder);
 	return STATUS_OK;
 }
@@ -451,30 +514,32 @@ static enum exit_code
 go_back(struct live_group *group, const struct error *failure)
 {
 	struct live_import *first = group->imports;
-	unsigned database =
-	    first->scope.database < 0 ? 0 : (unsigned)first->scope.database;
 	/* After a command that the node refused, apply nothing more. */
 	bool stops = kvctl_is_interrupted() ||
 	    failure->code == STATUS_INVALID || failure->code == STATUS_MOVED ||
 	    failure->code == STATUS_OVER_QUOTA;
+	bool is_node_lost;
 	struct error err;
 
-	if (group->opened_ms != 0 && open_node(group, 0, &err) != STATUS_OK)
+	is_node_lost =
+	    group->opened_ms != 0 && open_node(group, 0, &err) != STATUS_OK;
+	if (is_node_lost)
 		kvctl_warn("the node may accept writes until the import runs "
 			   "again: %s",
 		    err.text);
+	stops |= is_node_lost;
 	FOR_EACH_IMPORT(live, group) {
 		reopen(live);
 		stops |= live->applier == NULL;
 	}
-	if (first->has_export_key &&
-	    redis_source_delete(&first->source, database, EXPORT_KEY, &err) !=
-		STATUS_OK)
-		import_print("cannot delete the key " EXPORT_KEY
-			     " from the source: %s",
-		    err.text);
+	if (first->has_export_key)
+		cancel_way_back(first);
 	import_print("the cutover is cancelled: %s", failure->text);
-	if (stops)
+	/* The source's next writes must not overwrite those of clients. */
+	if (group->opened_ms != 0 && !is_node_lost &&
+	    target_fences_check_resume(&first->targets, &err) != STATUS_OK)
+		import_print("%s", err.text);
+	else if (stops)
 		import_print("run the import again within an hour to resume "
 			     "it without a full resync");
 	else if (for_all(group, hold_all_deadlines, &err) != STATUS_OK)
@@ -484,24 +549,6 @@ go_back(struct live_group *group, const struct error *failure)
 	if (failover_is_passing(failure->code))
 		live_import_hint_finish();
 	return EXIT_REFUSED;
-}
-
-/* Prepares for exporting the changes after the cutover back to the source. */
-static void
-prepare_way_back(struct live_import *live)
-{
-	const struct redis_export_options options = {.address = &live->master,
-	    .nodes = node_client_nodes(live->kvctl),
-	    .database = live->scope.database < 0 ? -1 : live->scope.target,
-	    .target_database = (unsigned)live->scope.database};
-	struct error err;
-
-	if (redis_export_prepare(&options, &err) == STATUS_OK)
-		live->has_export_key = true;
-	else
-		kvctl_warn("kvctl export will not be able to resume from "
-			   "the cutover: %s",
-		    err.text);
 }
 
 /* Checks the source once more, and announces what the cutover changes there. */

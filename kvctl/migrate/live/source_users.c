@@ -251,7 +251,7 @@ lists_user(const struct redis_reply *list, struct slice name)
 
 /*
  * A cancelled cutover may have copied a user that the source has deleted since.
- * Nothing tells it from the node's own users, so none is deleted.
+ * It looks like one of the node's own users, so none is deleted.
  */
 static void
 report_other_users(

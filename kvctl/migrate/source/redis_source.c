@@ -302,11 +302,11 @@ redis_source_allow_writes(struct redis_source *source, struct error *err)
 
 enum status
 redis_source_delete(struct redis_source *source, unsigned database,
-    const char *key, struct error *err)
+    struct slice key, struct error *err)
 {
 	if (redis_source_call(source, err, "SELECT %u", database) != STATUS_OK)
 		return err->code;
 	/* Not retried, because a new connection has database 0 selected. */
-	redis_client_send_on(source->client, slice_of_string(key), "DEL @");
+	redis_client_send_on(source->client, key, "DEL @");
 	return redis_server_expect(source->client, 1, err);
 }

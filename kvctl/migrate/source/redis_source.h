@@ -110,6 +110,6 @@ enum status redis_source_allow_writes(
 
 /* Deletes a key of a database. */
 enum status redis_source_delete(struct redis_source *source, unsigned database,
-    const char *key, struct error *err) MUST_CHECK;
+    struct slice key, struct error *err) MUST_CHECK;
 
 #endif

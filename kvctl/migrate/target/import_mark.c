@@ -58,7 +58,7 @@ void
 import_mark_write(const struct import_mark *mark, struct buffer *out)
 {
 	buffer_printf(out,
-	    "kvctl import 1: %s %s %" PRIu64 " %s %" PRIu64 " %d %" PRIu64,
+	    IMPORT_MARK_HEADER "%s %s %" PRIu64 " %s %" PRIu64 " %d %" PRIu64,
 	    words[mark->phase], mark->copy.id[0] != '\0' ? mark->copy.id : "-",
 	    mark->copy.offset, mark->id[0] != '\0' ? mark->id : "-",
 	    mark->position, mark->database, mark->horizon_ms);
@@ -96,8 +96,8 @@ import_mark_read(struct slice text, struct import_mark *out)
 	out->failed_count = 0;
 	out->failed_command[0] = '\0';
 	if (sscanf(line,
-		"kvctl import 1: %11s %40s %" SCNu64 " %40s %" SCNu64
-		" %d %" SCNu64 "%n",
+		IMPORT_MARK_HEADER "%11s %40s %" SCNu64 " %40s %" SCNu64
+				   " %d %" SCNu64 "%n",
 		word, copy, &out->copy.offset, id, &out->position,
 		&out->database, &out->horizon_ms, &size) < 7)
 		return false;

@@ -10,15 +10,12 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
+#include "common/engine/command/import_keys.h"
 #include "kvctl/migrate/spool/spool.h"
 
 struct failover;
 struct frame_reply;
 
-/* All such keys begin so, and are of no source. */
-#define IMPORT_MARK_PREFIX "kvctl:import:"
-/* The prefix of the records of edited documents (edited_documents.h). */
-#define IMPORT_EDITS_PREFIX "kvctl:import-edits:"
 /* The name in CLIENT LIST of a connection that keeps a mark up to date. */
 #define IMPORT_CLIENT_NAME "kvctl-import"
 #define IMPORT_MARK_KEY_BYTES 450
@@ -53,13 +50,6 @@ struct import_mark {
 	uint32_t failed_count;
 	char failed_command[IMPORT_MARK_COMMAND_BYTES];
 };
-
-static inline bool
-import_key_is_reserved(struct slice key)
-{
-	return slice_starts_with(key, slice_of_string(IMPORT_MARK_PREFIX)) ||
-	    slice_starts_with(key, slice_of_string(IMPORT_EDITS_PREFIX));
-}
 
 /* Returns true if the mark's replication id is one of a source's two. */
 bool import_mark_is_of(

@@ -56,10 +56,10 @@ target_fences_raise(struct target_set *set, bool is_cleared, struct error *err)
 		    fence.kind == FENCE_IMPORT ? fence.flags : 0;
 		/* Release 0.7.0 has stored marks without a fence. */
 		if (fence.kind != FENCE_IMPORT && has_mark(target))
-			target->fence_flags |= FENCE_IS_LATE;
+			target->fence_flags |= FENCE_HAS_CLIENT_WRITES;
 		if (is_cleared)
-			target->fence_flags &= (uint8_t) ~(
-			    FENCE_HAS_CLIENT_WRITES | FENCE_IS_LATE);
+			target->fence_flags &=
+			    (uint8_t)~FENCE_HAS_CLIENT_WRITES;
 		if (set->owns_libraries)
 			target->fence_flags |= FENCE_COVERS_LIBRARIES;
 		fence = fence_of(set, target);
@@ -72,42 +72,55 @@ target_fences_raise(struct target_set *set, bool is_cleared, struct error *err)
 	return STATUS_OK;
 }
 
-enum status
-target_fences_find_writes(
-    struct target_set *set, unsigned flags, bool *out, struct error *err)
+/* `if_unfenced` is the result for a target that has a mark, but no fence. */
+static enum status
+find_writes(
+    struct target_set *set, bool if_unfenced, bool *out, struct error *err)
 {
 	*out = false;
 	FOR_EACH_TARGET(target, set) {
 		struct fence fence;
 
+		if (!has_mark(target))
+			continue;
 		if (find_fence(set, target, &fence, err) != STATUS_OK)
 			return err->code;
-		*out |= has_mark(target) &&
-		    (fence.kind != FENCE_IMPORT || (fence.flags & flags) != 0);
+		*out |= fence.kind == FENCE_IMPORT
+		    ? (fence.flags & FENCE_HAS_CLIENT_WRITES) != 0
+		    : if_unfenced;
 	}
 	return STATUS_OK;
 }
 
 enum status
-target_fences_refuse_resume(struct error *err)
+target_fences_find_writes(struct target_set *set, bool *out, struct error *err)
 {
+	return find_writes(set, true, out, err);
+}
+
+enum status
+target_fences_check_resume(struct target_set *set, struct error *err)
+{
+	bool has_writes;
+
+	if (find_writes(set, false, &has_writes, err) != STATUS_OK)
+		return err->code;
+	if (!has_writes)
+		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
-	    "this import has not kept its keys read-only, as under release "
-	    "0.7.0, so resuming could overwrite clients' writes; --replace "
-	    "copies all keys again, and %s keeps the node's keys",
+	    "cannot resume: clients may have written to the node, in a cutover "
+	    "or under release 0.7.0; --replace makes it equal to the source "
+	    "again, and %s keeps its keys",
 	    ADVICE("import --finish"));
 }
 
 enum status
-target_fences_accept_late(struct target_set *set, struct error *err)
+target_fences_forget_writes(struct target_set *set, struct error *err)
 {
-	bool was_late = false;
-
-	FOR_EACH_TARGET(target, set) {
-		was_late |= (target->fence_flags & FENCE_IS_LATE) != 0;
-		target->fence_flags &= (uint8_t)~FENCE_IS_LATE;
-	}
-	return was_late ? target_fences_open(set, 0, err) : STATUS_OK;
+	FOR_EACH_TARGET(target, set)
+		if ((target->fence_flags & FENCE_HAS_CLIENT_WRITES) != 0)
+			return target_fences_raise(set, true, err);
+	return STATUS_OK;
 }
 
 enum status

@@ -5,7 +5,6 @@
 #ifndef KVCTL_MIGRATE_TARGET_TARGET_FENCES_H
 #define KVCTL_MIGRATE_TARGET_TARGET_FENCES_H
 
-#include "common/engine/command/fence.h"
 #include "kvctl/migrate/target/target_set.h"
 
 /*
@@ -17,19 +16,22 @@ enum status target_fences_raise(
     struct target_set *set, bool is_cleared, struct error *err) MUST_CHECK;
 
 /*
- * Sets *out if the import has a mark, and its fence is missing or has one of
- * the flags: FENCE_HAS_CLIENT_WRITES after a cutover that was cancelled, and
- * FENCE_IS_LATE if release 0.7.0 began the import.
+ * Sets *out if clients may have written since the import began: during a
+ * cutover that was cancelled, or while release 0.7.0 ran the import.
  */
-enum status target_fences_find_writes(struct target_set *set, unsigned flags,
-    bool *out, struct error *err) MUST_CHECK;
+enum status target_fences_find_writes(
+    struct target_set *set, bool *out, struct error *err) MUST_CHECK;
 
-/* Fails with the message for FENCE_IS_LATE. */
-enum status target_fences_refuse_resume(struct error *err) MUST_CHECK;
+/*
+ * Fails, and names the remedies, if a fence records such writes. An import of
+ * release 0.7.0 gets that record from target_fences_raise().
+ */
+enum status target_fences_check_resume(
+    struct target_set *set, struct error *err) MUST_CHECK;
 
-/* Clears FENCE_IS_LATE, after all keys were copied again. */
-enum status
-target_fences_accept_late(struct target_set *set, struct error *err) MUST_CHECK;
+/* Clears the record, after all keys were copied again. */
+enum status target_fences_forget_writes(
+    struct target_set *set, struct error *err) MUST_CHECK;
 
 /*
  * Admits clients' writes for `ms`, which may be FENCE_OPEN_FOREVER, or 0 in

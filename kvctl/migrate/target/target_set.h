@@ -30,7 +30,7 @@ struct import_target {
 struct target_set {
 	struct node_link pattern; /* the optional fields of each link */
 	struct import_scope scope;
-	bool passes_fences; /* for an import with marks: target_fences.h */
+	bool passes_fences; /* for an import that raises fences */
 	bool owns_libraries; /* a full resync deletes those of the node */
 	/* Recognizes the marks of concurrent imports. May be NULL. */
 	bool (*is_other_mark)(const void *context, struct slice key);

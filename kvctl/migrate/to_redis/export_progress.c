@@ -39,6 +39,10 @@ export_progress_encode(const struct export_progress *place, struct buffer *out)
 	    place->deletes ? "all" : "-");
 	append_number(out, place->since);
 	append_number(out, place->again);
+	if (place->since == EXPORT_NOT && place->only_database >= 0) {
+		buffer_printf(out, " %d only", place->only_database);
+		return;
+	}
 	buffer_printf(out, " %u ", place->database);
 	buffer_append(out, place->key, place->key_size);
 }
@@ -121,7 +125,13 @@ export_progress_decode(struct slice text, struct export_progress *place)
 		return false;
 	place->database = (uint8_t)database;
 	place->deletes = deletes[0] != '\0';
-	return export_progress_set_key(place, text);
+	place->only_database =
+	    place->since == EXPORT_NOT && text.size > 0 ? place->database : -1;
+	if (!export_progress_set_key(place, text))
+		return false;
+	if (place->only_database >= 0)
+		place->key_size = 0;
+	return true;
 }
 
 void

@@ -7,6 +7,7 @@
  *         the Redis. An absent field is "-", and the key is not escaped.
  *         OWNER is "w" and the fields of struct export_owner, in 5, 4 and 6
  *         hexadecimal digits. Release 0.7.0 writes 16 random digits there.
+ *         Without a SINCE, a KEY means that only DATABASE is exported.
  */
 #ifndef KVCTL_MIGRATE_TO_REDIS_EXPORT_PROGRESS_H
 #define KVCTL_MIGRATE_TO_REDIS_EXPORT_PROGRESS_H
@@ -40,6 +41,8 @@ struct export_progress {
 	uint8_t database;
 	size_t key_size;
 	uint8_t key[KEY_BYTES_MAX + 1]; /* a scan continues after a key */
+	/* The only database exported, or -1. Not saved while `since` is set. */
+	int only_database;
 	uint64_t known_ms; /* when no later change was known; not saved */
 };
 
@@ -62,8 +65,9 @@ void export_progress_set_owner(struct buffer *text, struct export_owner owner);
 bool export_progress_find_owner(struct slice text, struct export_owner *out);
 
 /* Sends only the changes from now on. */
-#define EXPORT_PROGRESS_NOW \
-	((struct export_progress){.since = EXPORT_NOT, .again = EXPORT_NOT})
+#define EXPORT_PROGRESS_NOW        \
+	((struct export_progress){ \
+	    .since = EXPORT_NOT, .again = EXPORT_NOT, .only_database = -1})
 
 /* Returns false if the key is too long. */
 bool export_progress_set_key(struct export_progress *place, struct slice key);

@@ -154,6 +154,28 @@ load(struct redis_export *export, bool *found, struct error *err)
 }
 
 /*
+ * Clears *found if the position is that of another database, or of only one
+ * while the target has others. The export would delete their keys.
+ */
+static enum status
+check_database(struct redis_export *export, bool *found, struct error *err)
+{
+	int only = export->now.only_database;
+	struct redis_databases databases;
+
+	if (!*found || only < 0 || only == export->options.database)
+		return STATUS_OK;
+	if (redis_server_databases(export->target.client, &databases, err) !=
+	    STATUS_OK)
+		return err->code;
+	*found =
+	    export->options.database < 0 && only == 0 && databases.last == 0;
+	if (!*found)
+		export->now = EXPORT_PROGRESS_NOW;
+	return STATUS_OK;
+}
+
+/*
  * While the node takes what changes at the Redis, that must not get it back: it
  * would go round for ever. One server may have several names, but one id.
  */
@@ -202,16 +224,22 @@ choose_start(struct redis_export *export, struct error *err)
 	bool has_keys;
 
 	/* If it had begun, the server has lost what it had. */
-	if (!export->has_begun && export->options.start >= EXPORT_FROM_NOW)
+	if (!export->has_begun && export->options.start == EXPORT_FROM_START)
 		return STATUS_OK;
+	if (!export->has_begun && export->options.start == EXPORT_FROM_NOW)
+		return redis_export_refuse_other_position(export, err);
 	if (redis_export_look(export, &has_keys, err) != STATUS_OK)
 		return err->code;
 	export->now.since = 0;
 	if (!has_keys)
 		return STATUS_OK;
 	if (!export->has_begun && export->options.start == EXPORT_INTO_EMPTY)
-		return error_set(err, STATUS_CONFLICT,
-		    "the target is not empty and has no export to resume");
+		return redis_export_refuse_other_position(export, err) !=
+			STATUS_OK
+		    ? err->code
+		    : error_set(err, STATUS_CONFLICT,
+			  "the target is not empty and has no export to "
+			  "resume");
 	redis_export_clean(export);
 	return STATUS_OK;
 }
@@ -275,10 +303,12 @@ redis_export_begin(struct redis_export *export, struct error *err)
 		redis_export_count_evicted(
 		    export, &export->evicted_before, err) != STATUS_OK) ||
 	    load(export, &found, err) != STATUS_OK ||
+	    check_database(export, &found, err) != STATUS_OK ||
 	    refuse_circle(export, err) != STATUS_OK ||
-	    (!found && choose_start(export, err) != STATUS_OK) ||
-	    redis_export_learn_store(export, err) != STATUS_OK)
+	    redis_export_learn_store(export, err) != STATUS_OK ||
+	    (!found && choose_start(export, err) != STATUS_OK))
 		return err->code;
+	export->now.only_database = options->database;
 	/* It was ended before that was done. */
 	if (found && export->now.deletes)
 		redis_export_clean(export);
@@ -319,6 +349,17 @@ on_refused(
 		redis_export_refuse(export, database, key, reason);
 }
 
+void
+redis_export_position_key(
+    const struct redis_export_options *options, struct buffer *out)
+{
+	buffer_printf(out, EXPORT_KEY);
+	if (options->has_bounds || options->prefix.size > 0)
+		buffer_append_byte(out, ':');
+	if (!options->has_bounds)
+		buffer_append_slice(out, options->prefix);
+}
+
 struct redis_export *
 redis_export_create(const struct redis_export_options *options)
 {
@@ -337,11 +378,7 @@ redis_export_create(const struct redis_export_options *options)
 	    .mark_database = redis_export_database(export, 0),
 	    .on_refused = on_refused,
 	    .context = export};
-	buffer_printf(&export->target.mark_key, EXPORT_KEY);
-	if (options->prefix.size > 0) {
-		buffer_append_byte(&export->target.mark_key, ':');
-		buffer_append_slice(&export->target.mark_key, options->prefix);
-	}
+	redis_export_position_key(options, &export->target.mark_key);
 	return export;
 }
 

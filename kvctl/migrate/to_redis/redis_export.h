@@ -18,8 +18,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/base/buffer.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "common/engine/command/import_keys.h"
 
 struct failover;
 struct listed_index;
@@ -28,6 +30,14 @@ struct redis_export;
 
 /* The key of the export's position in the Redis. A prefix is appended to it. */
 #define EXPORT_KEY "kvctl:export"
+
+/* Returns false for the position of an import or an export. */
+static inline bool
+redis_export_is_data(struct slice key)
+{
+	return !slice_starts_with(key, slice_of_string(EXPORT_KEY)) &&
+	    !import_key_is_reserved(key);
+}
 
 /* How an export starts if the Redis holds no position. */
 enum redis_export_start {
@@ -43,6 +53,8 @@ struct redis_export_options {
 	int database; /* the only one; -1: all */
 	unsigned target_database; /* what it is there, if it is only one */
 	struct slice prefix; /* of the keys; empty: all */
+	/* Of a cutover with --start or --end. No export resumes from it. */
+	bool has_bounds;
 	uint64_t bytes_per_s; /* 0: as many as can be */
 	enum redis_export_start start;
 	bool is_closed; /* the Redis refuses writes since a cutover */
@@ -60,6 +72,10 @@ redis_export_is_partial(const struct redis_export_options *options)
 {
 	return options->database >= 0 || options->prefix.size > 0;
 }
+
+/* Appends the key of the position. */
+void redis_export_position_key(
+    const struct redis_export_options *options, struct buffer *out);
 
 /*
  * Has the next export to this Redis begin with what changes at the node from

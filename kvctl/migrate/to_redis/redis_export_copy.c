@@ -1,4 +1,7 @@
+#include <string.h>
+
 #include "common/base/text.h"
+#include "common/client/redis/redis_client.h"
 #include "common/codec/decimal.h"
 #include "common/engine/command/features.h"
 #include "kvctl/migrate/target/key_range.h"
@@ -6,6 +9,8 @@
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
+
+#define KEY_SHOWN_BYTES 40
 
 /* Keys that are gone over at a time. */
 #define PAGE_KEYS 20000u
@@ -58,6 +63,81 @@ redis_export_look(
 		while (frame_list_next_key(&keys, &key))
 			*has_keys |= redis_export_is_data(key);
 	}
+	return STATUS_OK;
+}
+
+/* Takes a key that begins with EXPORT_KEY, in a database of the target. */
+static bool
+shares_keys(const struct redis_export *export, unsigned database,
+    struct slice key, struct slice value)
+{
+	const struct redis_export_options *options = &export->options;
+	struct slice prefix = key;
+	struct export_progress other;
+
+	if (!text_take(&prefix, EXPORT_KEY ":"))
+		prefix = SLICE_EMPTY;
+	return export_progress_decode(value, &other) &&
+	    strcmp(other.store, export->store) == 0 &&
+	    (options->database < 0 || database == options->target_database ||
+		other.only_database < 0) &&
+	    (slice_starts_with(prefix, options->prefix) ||
+		slice_starts_with(options->prefix, prefix));
+}
+
+static enum status
+refuse_positions_in(
+    struct redis_export *export, unsigned database, struct error *err)
+{
+	struct redis_client *client = export->target.client;
+	const struct redis_reply *reply;
+	uint64_t cursor = 0;
+	struct slice key;
+
+	if (redis_target_select(&export->target, database, err) != STATUS_OK)
+		return err->code;
+	do {
+		if (redis_server_scan(client, slice_of_string(EXPORT_KEY),
+			&cursor, &export->sweep.keys, err) != STATUS_OK)
+			return err->code;
+		for (struct slice keys = buffer_slice(&export->sweep.keys);
+		     frame_list_next_key(&keys, &key);) {
+			/* An error, as for another type, is no position. */
+			redis_client_send_on(client, key, "GET @");
+			if (redis_client_receive(client, &reply, err) !=
+			    STATUS_OK)
+				return err->code;
+			if (shares_keys(export, database, key, reply->text))
+				return error_set(err, STATUS_INVALID,
+				    "the Redis may lack changes since a "
+				    "cutover "
+				    "or export of other keys (see %.*s in its "
+				    "database %u); resume with the same --db "
+				    "and --prefix. --replace also deletes the "
+				    "keys that the node lacks",
+				    TEXT_SHOWN(key, KEY_SHOWN_BYTES), database);
+		}
+	} while (cursor != 0);
+	return STATUS_OK;
+}
+
+enum status
+redis_export_refuse_other_position(
+    struct redis_export *export, struct error *err)
+{
+	const struct redis_export_options *options = &export->options;
+	struct redis_databases databases;
+
+	if (redis_server_databases(export->target.client, &databases, err) !=
+	    STATUS_OK)
+		return err->code;
+	/* Database 0 has the position of all databases. */
+	for (unsigned i = 0; i <= DATABASE_MAX; i++)
+		if (databases.has_keys[i] &&
+		    (i == 0 || options->database < 0 ||
+			i == options->target_database) &&
+		    refuse_positions_in(export, i, err) != STATUS_OK)
+			return err->code;
 	return STATUS_OK;
 }
 

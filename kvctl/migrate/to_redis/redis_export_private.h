@@ -93,14 +93,6 @@ redis_export_database(const struct redis_export *export, unsigned database)
 					    : export->options.target_database;
 }
 
-/* Returns false for the position of an import or an export. */
-static inline bool
-redis_export_is_data(struct slice key)
-{
-	return !slice_starts_with(key, slice_of_string(EXPORT_KEY)) &&
-	    !import_key_is_reserved(key);
-}
-
 /* -- redis_export.c -- */
 
 /* Schedules the deletion of all keys of the target that the node lacks. */
@@ -148,6 +140,13 @@ void redis_export_large_end(struct export_large *large);
 /* Whether the target has any of the keys that it is to be given. */
 enum status redis_export_look(
     struct redis_export *export, bool *has_keys, struct error *err) MUST_CHECK;
+
+/*
+ * Fails if the target has the position of a cutover or an export with another
+ * scope, which shares keys with this one. The node may have changed them since.
+ */
+enum status redis_export_refuse_other_position(
+    struct redis_export *export, struct error *err) MUST_CHECK;
 
 /* Scans a page of the node's keys, and adds the changed ones to `changes`. */
 enum status

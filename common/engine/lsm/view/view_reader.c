@@ -723,7 +723,7 @@ has_mark(void *reader, const struct fence *fence)
 	struct entry entry;
 	enum lookup found;
 
-	return fence->mark_key.size == 0 ||
+	return fence->kind != FENCE_IMPORT || fence->mark_key.size == 0 ||
 	    await_entry(reader, fence->first_database, fence->mark_key, &entry,
 		&found, &ignored) != STATUS_OK ||
 	    found == LOOKUP_FOUND;

@@ -64,6 +64,16 @@ it_is_written_as_specified_and_read_again(void)
 	CU_ASSERT_STRING_EQUAL(got.feed, "");
 	CU_ASSERT_EQUAL(got.since, EXPORT_NOT);
 	CU_ASSERT_EQUAL(got.again, EXPORT_NOT);
+	CU_ASSERT_EQUAL(got.only_database, -1);
+
+	place.only_database = 5;
+	buffer_clear(&out, SIZE_MAX);
+	export_progress_encode(&place, &out);
+	CU_ASSERT_TRUE(slice_equal(buffer_slice(&out),
+	    slice_of_string("kvctl 1 0000000000000000 - - - - - 5 only")));
+	CU_ASSERT_TRUE(export_progress_decode(buffer_slice(&out), &got));
+	CU_ASSERT_EQUAL(got.only_database, 5);
+	CU_ASSERT_EQUAL(got.key_size, 0);
 	buffer_deinit(&out);
 }
 
