@@ -3,7 +3,7 @@ $(call library,storaged,\
     adoption/adoption.c \
     bootstrap/bootstrap.c bootstrap/closed_store.c bootstrap/rewound.c \
     checkpoint/checkpoint.c checkpoint/checkpoint_files.c \
-    clock/leap_file.c clock/downtime_watch.c clock/store_clock.c \
+    clock/leap_file.c clock/store_clock.c \
     commit/applied.c commit/changes.c commit/clock_tick.c \
     commit/crash_tracker.c commit/entry.c commit/index_feed.c commit/write.c \
     compaction/coalesce.c compaction/compaction.c compaction/garbage.c \
@@ -26,7 +26,7 @@ $(call library,storaged,\
     common/log common/metrics common/engine/lsm/view common/engine/journal \
     common/engine/feed common/engine/quota common/engine/apply,)
 $(call unit_tests,storaged,\
-    clock/test_leap_file clock/test_downtime_watch \
+    clock/test_leap_file \
     compaction/test_coalesce compaction/test_garbage compaction/test_pick \
     compaction/test_pick_damage compaction/test_reclaim \
     compaction/test_rewrite compaction/test_shortage \

@@ -107,8 +107,6 @@ describe_node(struct session *session, struct shard_report *report)
 	report->is_cluster = front->reads != NULL;
 	report->is_leader = front->reads == NULL || reads_leads(front->reads);
 	report->map_version = view_reader_shards_version(front->reader);
-	if (report->is_enabled)
-		report->downtime = view_reader_downtime(front->reader);
 	if (settings_has(front->settings, CONFIG_SHARDS_USER))
 		snprintf(report->user, sizeof(report->user), "%s",
 		    settings_string(front->settings, CONFIG_SHARDS_USER));

@@ -3,13 +3,14 @@
 #include "common/base/text.h"
 #include "common/engine/command/key_space.h"
 #include "common/engine/command/system_keys.h"
-#include "common/engine/shard/old_record.h"
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
 #include "kvctl/cli/advice.h"
 #include "kvctl/connect/node_client.h"
 #include "kvctl/shard/shard_addresses.h"
+
+#define WATCH_MS (UINT64_C(30) * 24 * 3600 * 1000)
 
 /* Returns what listens at an address whose probe has failed with `status`. */
 static enum port_owner
@@ -64,7 +65,7 @@ old_addresses_write(const struct shard_link *link,
 	while (status == STATUS_OK && address_list_next(&rest, address)) {
 		struct frame_request put = {.opcode = FRAME_OPCODE_PUT,
 		    .database = SYSTEM_DATABASE,
-		    .ttl_ms = OLD_RECORD_TTL_MS,
+		    .ttl_ms = WATCH_MS,
 		    .value = slice_of(deployment_id, DEPLOYMENT_ID_BYTES)};
 
 		buffer_clear(&key, SIZE_MAX);

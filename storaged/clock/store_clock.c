@@ -13,7 +13,6 @@
 #include "common/metrics/metrics.h"
 #include "common/engine/shard/slot_handover.h"
 #include "storaged/clock/leap_file.h"
-#include "storaged/clock/downtime_watch.h"
 #include "storaged/options/shard_config.h"
 #include "storaged/scheduler/disk_space.h"
 #include "storaged/scheduler/scheduler.h"
@@ -44,7 +43,6 @@ struct store_clock {
 	const struct shard_config *config; /* borrowed, as the next two */
 	struct tree *tree;
 	struct scheduler *scheduler;
-	struct downtime_watch downtimes;
 	struct stamp stamp;
 	struct leap leap; /* ahead, and still in doubt */
 	bool leap_unsaved;
@@ -124,7 +122,6 @@ void
 store_clock_note(struct store_clock *clock, const struct batch *batch,
     const struct recovery_point *point, uint64_t before_ms)
 {
-	downtime_watch_note_batch(&clock->downtimes, point->clock_ms);
 	if (point->clock_ms < before_ms)
 		note_set_back(clock, point->sequence, point->clock_ms);
 	if (clock->is_young && batch->kind == BATCH_WRITES)
@@ -327,10 +324,6 @@ enum status
 store_clock_step(struct store_clock *clock, uint64_t time_ms, bool *is_second,
     struct error *err)
 {
-	downtime_watch_tick(
-	    &clock->downtimes, clock_wall_ms(clock->config->options.clock));
-	control_set_downtime(
-	    tree_control(clock->tree), clock->downtimes.downtime);
 	set_hold(clock, time_ms);
 	*is_second = clock->seen_ms >= clock->next_ms &&
 	    !clock->config->options.replicated;
@@ -354,7 +347,6 @@ store_clock_begin(struct store_clock *clock, const struct recovery_point *point)
 	struct control_state shown;
 	struct error err;
 
-	downtime_watch_init(&clock->downtimes, point->clock_ms, wall_ms);
 	if (options->replicated)
 		return;
 	if (leap_file_load(options->fs, clock->config->directory, &clock->leap,

@@ -53,7 +53,6 @@ void store_clock_note(struct store_clock *clock, const struct batch *batch,
 /*
  * Has flushes and compactions keep what they must at `time_ms`, and once a
  * second makes durable what is known of a leap: then *is_second is true.
- * Also publishes the node's last downtime.
  */
 enum status store_clock_step(struct store_clock *clock, uint64_t time_ms,
     bool *is_second, struct error *err) MUST_CHECK;

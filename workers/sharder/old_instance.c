@@ -3,11 +3,9 @@
 #include <string.h>
 
 #include "common/client/client.h"
-#include "common/client/shard_call.h"
 #include "common/engine/shard/shard_fence.h"
 #include "common/engine/shard/shard_instance.h"
 #include "common/log/log.h"
-#include "common/os/clock.h"
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
@@ -15,12 +13,8 @@
 #include "workers/sharder/shard_peer.h"
 #include "workers/sharder/sharder_state.h"
 
-/* An instance that has served for longer since its downtime is in use again. */
-#define WAKING_MS (UINT64_C(5) * 60 * 1000)
-
 struct visit {
 	const char *address;
-	uint64_t rejoined_ms;
 	struct shard_map map; /* with this shard's own row */
 	unsigned own;
 	struct shard_peer peer;
@@ -145,89 +139,45 @@ name_successor(const struct visit *visit, struct error *err)
 	return status;
 }
 
-/* Returns true if the node was down during the rejoin, and has just woken. */
-static bool
-is_waking(const struct visit *visit, struct downtime downtime)
-{
-	return downtime.from_ms < visit->rejoined_ms &&
-	    visit->rejoined_ms < downtime.until_ms &&
-	    clock_wall_ms(&clock_system) < downtime.until_ms + WAKING_MS;
-}
-
-/* Returns true if the instance is fenced. Otherwise sets *finding. */
-static bool
-fence_if_waking(const struct visit *visit, enum old_finding *finding)
-{
-	unsigned shard = visit->report.info.table->shard;
-	struct shard_report current;
-	struct error ignored;
-	bool is_leader;
-	bool has_woken;
-
-	*finding = OLD_UNSETTLED;
-	/* Only a node that has applied the whole log knows the last write. */
-	if (shard_call(visit->peer.client, FRAME_CONSISTENCY_QUORUM, &current,
-		&ignored) != STATUS_OK)
-		return false;
-	is_leader = current.is_leader;
-	has_woken = is_waking(visit, current.downtime);
-	shard_report_deinit(&current);
-	if (!has_woken) {
-		*finding = OLD_SETTLED;
-		if (is_leader)
-			log_event(LOG_ERROR, "old_shard_serves",
-			    "shard=%u address=%s text=\"the original may have "
-			    "kept serving, so it is not fenced, and both "
-			    "accept writes: stop the one that is not "
-			    "production\"",
-			    shard, visit->address);
-		return false;
-	}
-	/* A follower's downtime need not be one of its cluster. */
-	if (!is_leader ||
-	    shard_contact_fence(visit->peer.client, &visit->report,
-		FENCE_REPLACED, &ignored) != STATUS_OK)
-		return false;
-	log_event(LOG_ERROR, "old_shard_fenced", "shard=%u address=%s", shard,
-	    visit->address);
-	return true;
-}
-
 static enum old_finding
 fence_if_replaced(const struct visit *visit, struct buffer *addresses)
 {
 	const struct shard_report *report = &visit->report;
 	const struct slot_table *table = report->info.table;
 	bool is_fenced = shard_fence_of(table) == FENCE_REPLACED;
-	enum old_finding finding;
 	struct error ignored;
 
 	if (table == NULL ||
 	    memcmp(table->deployment_id,
 		visit->map.shards[0].table->deployment_id,
 		DEPLOYMENT_ID_BYTES) != 0)
-		return OLD_SETTLED;
+		return OLD_HARMLESS;
 	/* A member that has just started may not know its cluster yet. */
 	if (report->instance_id == 0)
 		return OLD_UNSETTLED;
 	if (!is_fenced &&
 	    !shard_instance_has_joined(table, report->instance_id))
-		return OLD_SETTLED;
+		return OLD_HARMLESS;
 	if (is_fenced || is_replaced(visit))
 		list_other_old_shards(visit, addresses);
 	if (!is_replaced(visit))
-		return OLD_SETTLED;
-	if (!is_fenced && !fence_if_waking(visit, &finding))
-		return finding;
-	return name_successor(visit, &ignored) == STATUS_OK ? OLD_SETTLED
+		return OLD_HARMLESS;
+	if (!is_fenced) {
+		if (shard_contact_fence(visit->peer.client, report,
+			FENCE_REPLACED, &ignored) != STATUS_OK)
+			return OLD_UNSETTLED;
+		log_event(LOG_ERROR, "old_shard_fenced", "shard=%u address=%s",
+		    table->shard, visit->address);
+	}
+	return name_successor(visit, &ignored) == STATUS_OK ? OLD_HARMLESS
 							    : OLD_UNSETTLED;
 }
 
 enum old_finding
 old_instance_visit(struct sharder_state *state, const struct settings *settings,
-    const char *address, uint64_t rejoined_ms, struct buffer *addresses)
+    const char *address, struct buffer *addresses)
 {
-	struct visit visit = {.address = address, .rejoined_ms = rejoined_ms};
+	struct visit visit = {.address = address};
 	enum old_finding finding = OLD_UNSETTLED;
 	struct error ignored;
 
@@ -239,7 +189,7 @@ old_instance_visit(struct sharder_state *state, const struct settings *settings,
 		if (problem == SHARD_REACHED)
 			finding = fence_if_replaced(&visit, addresses);
 		else if (problem != SHARD_UNREACHABLE)
-			finding = OLD_SETTLED;
+			finding = OLD_HARMLESS;
 	}
 	shard_report_deinit(&visit.report);
 	shard_peer_disconnect(&visit.peer);

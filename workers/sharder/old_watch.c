@@ -9,8 +9,6 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/client/moment.h"
-#include "common/engine/shard/old_record.h"
-#include "common/os/clock.h"
 #include "workers/sharder/old_instance.h"
 #include "workers/sharder/shard_peer.h"
 #include "workers/sharder/sharder_state.h"
@@ -30,7 +28,6 @@ struct watched_address {
 	pthread_t thread;
 	/* For the thread: */
 	const struct old_watch *watch;
-	uint64_t rejoined_ms; /* since 1970 */
 	struct buffer further_addresses;
 	_Atomic enum old_finding finding;
 };
@@ -101,16 +98,13 @@ run_visit(void *context)
 
 	atomic_store(&address->finding,
 	    old_instance_visit(address->watch->state, address->watch->settings,
-		address->text, address->rejoined_ms,
-		&address->further_addresses));
+		address->text, &address->further_addresses));
 	return NULL;
 }
 
 static void
 start_visit(struct old_watch *watch, struct watched_address *address)
 {
-	address->rejoined_ms = clock_wall_ms(&clock_system) +
-	    u64_excess(address->end_ms, moment_ms()) - OLD_RECORD_TTL_MS;
 	atomic_store(&address->finding, OLD_PENDING);
 	address->is_running =
 	    sharder_state_start_thread(&address->thread, run_visit, address);

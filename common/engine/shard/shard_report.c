@@ -53,10 +53,6 @@ shard_report_encode(const struct shard_report *report, struct buffer *out)
 	varint_append(out, report->map.count);
 	for (size_t i = 0; i < report->map.count; i++)
 		append_info(out, &report->map.shards[i]);
-	if (report->downtime.until_ms == 0)
-		return;
-	varint_append(out, report->downtime.from_ms);
-	varint_append(out, report->downtime.until_ms);
 }
 
 static bool
@@ -117,9 +113,6 @@ decode_report(struct slice input, struct shard_report *out, struct error *err)
 			return err->code;
 		shard_map_put(&out->map, &row);
 	}
-	if (!varint_take(&input, &out->downtime.from_ms) ||
-	    !varint_take(&input, &out->downtime.until_ms))
-		out->downtime = (struct downtime){0};
 	return STATUS_OK;
 }
 

@@ -8,7 +8,6 @@
 #ifndef COMMON_ENGINE_SHARD_SHARD_REPORT_H
 #define COMMON_ENGINE_SHARD_SHARD_REPORT_H
 
-#include "common/base/downtime.h"
 #include "common/engine/shard/shard_map.h"
 
 #define SHARD_USER_BYTES 65
@@ -35,7 +34,6 @@ struct shard_report {
 	struct shard_info info; /* its table is NULL if the store has none */
 	size_t self; /* the index of the answering node in info.nodes */
 	struct shard_map map; /* only with FRAME_WITH_MAP: stored_map.h */
-	struct downtime downtime; /* of the answering node */
 };
 
 static inline void

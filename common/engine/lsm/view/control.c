@@ -277,16 +277,6 @@ control_load_status(const struct control *control, struct control_status *out)
 	out->expiry.held_sequence = atomic_load(&block->held_sequence);
 	out->expiry.held_ms = atomic_load(&block->held_ms);
 	out->features = (uint32_t)atomic_load(&block->features);
-	/* A torn read gives a shorter downtime, and never a longer one. */
-	out->downtime.until_ms = atomic_load(&block->downtime_until_ms);
-	out->downtime.from_ms = atomic_load(&block->downtime_from_ms);
-}
-
-void
-control_set_downtime(struct control *control, struct downtime downtime)
-{
-	atomic_store(&control->block->downtime_from_ms, downtime.from_ms);
-	atomic_store(&control->block->downtime_until_ms, downtime.until_ms);
 }
 
 void

@@ -19,7 +19,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/base/downtime.h"
 #include "common/base/space_room.h"
 #include "common/base/status.h"
 
@@ -159,7 +158,6 @@ struct control_status {
 	struct control_expiry expiry; /* of a store that is not replicated */
 	uint32_t features; /* that the store has used: features.h */
 	uint64_t fences_sequence; /* control_publish_fences() */
-	struct downtime downtime;
 };
 
 /* A reader's loads belong inside bus_guard_run(). */
@@ -170,7 +168,6 @@ void control_set_space(struct control *control, struct space_room room);
 void control_set_expiry(
     struct control *control, const struct control_expiry *expiry);
 void control_set_features(struct control *control, uint32_t features);
-void control_set_downtime(struct control *control, struct downtime downtime);
 
 /*
  * The rest lets a reader see the store as of a recent sequence (README.md,

@@ -70,12 +70,9 @@ struct control_block {
 	/* For reads of earlier states: */
 	_Atomic uint64_t flushed_sequence;
 	struct control_time times[CONTROL_TIMES];
-	/* struct downtime: */
-	_Atomic uint64_t downtime_from_ms;
-	_Atomic uint64_t downtime_until_ms;
 };
 
-_Static_assert(sizeof(struct control_block) == 3824, "layout");
+_Static_assert(sizeof(struct control_block) == 3808, "layout");
 _Static_assert(sizeof(_Atomic uint64_t) == 8, "layout");
 
 #endif

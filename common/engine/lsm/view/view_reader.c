@@ -488,16 +488,6 @@ view_reader_features(const struct view_reader *reader)
 	return status.features;
 }
 
-struct downtime
-view_reader_downtime(const struct view_reader *reader)
-{
-	struct control_status status = {0};
-
-	if (reader->control != NULL)
-		control_load_status(reader->control, &status);
-	return status.downtime;
-}
-
 uint64_t
 view_reader_shards_version(const struct view_reader *reader)
 {

@@ -258,8 +258,6 @@ view_reader_is_foreign(const struct view_reader *reader, struct slice stored);
 /* Returns at least the features of the store at that sequence. Not pinned. */
 uint32_t view_reader_features(const struct view_reader *reader);
 
-struct downtime view_reader_downtime(const struct view_reader *reader);
-
 /* Grows whenever the slot table or the map of shards may have changed. */
 uint64_t view_reader_shards_version(const struct view_reader *reader);
 
