@@ -591,6 +591,7 @@ engine_status(const struct engine *engine, struct engine_status *out)
 	scheduler_status(engine->scheduler, out);
 	control_load(tree_control(engine->tree), &control);
 	out->write_state = control.write_state;
+	out->has_fences = control.fences_sequence != 0;
 	out->sequence = applied->sequence;
 	out->store_clock_ms = applied->clock_ms;
 	out->writer_count = commit_writer_count(engine->commit);

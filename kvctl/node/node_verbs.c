@@ -322,11 +322,13 @@ kvctl_status(const struct kvctl *kvctl)
 	if (is_looping)
 		json_object_set_new(
 		    facts, "crash_loop", json_string(crash.report));
-	if (is_local) {
+	if (is_local)
 		facts_source_complete(kvctl, facts);
+	/* Only then is a frontend asked, since it may hang. */
+	if (is_local &&
+	    field_is_true(json_object_get(facts, "store"), "has_fences"))
 		json_object_set_new(
 		    facts, "migration", unfinished_import_find_refusal(kvctl));
-	}
 	status = extend_status(facts);
 	/* Its state stays ready, because scripts wait for that to repair it. */
 	if (node_facts_has_worker(facts, "sharder") &&

@@ -13,6 +13,7 @@
 
 struct engine_status {
 	uint64_t sequence;
+	bool has_fences; /* common/engine/command/fence.h */
 	uint64_t recovery_sequence;
 	uint64_t frozen_sequence; /* the active memtable begins after it */
 	uint64_t batch_count; /* applied since the start, without ticks */

@@ -718,8 +718,10 @@ add_status(struct service *service, struct buffer *json)
 		buffer_printf(json, "%s{\"tables\":%zu,\"bytes\":%" PRIu64 "}",
 		    i == 0 ? "" : ",", status.levels[i].tables,
 		    status.levels[i].bytes);
+	buffer_printf(
+	    json, "]%s", status.has_fences ? ",\"has_fences\":true" : "");
 	buffer_printf(json,
-	    "],\"apply_version\":%d,\"apply_version_max\":%d"
+	    ",\"apply_version\":%d,\"apply_version_max\":%d"
 	    ",\"entry_checksums\":true,\"old_format_tables\":%zu"
 	    ",\"scrub\":{\"rounds\":%" PRIu64 ",\"round_bytes\":%" PRIu64
 	    ",\"done_bytes\":%" PRIu64 ",\"errors\":%" PRIu64
