@@ -181,23 +181,37 @@ refuse_unarchived(const struct branch *branch, struct error *err)
 	    branch->newest->entry.name);
 }
 
-static enum status
-refuse_baseless(const struct planner *planner, const struct branch *branch,
-    struct error *err)
+/* Returns the last branch with a backup that precedes this one, or NULL. */
+static const struct branch *
+find_previous(const struct planner *planner, struct branch *branch)
 {
-	const struct survey_backup *oldest = branch->place->backups;
 	const struct branch *previous = NULL;
+	struct branch_list history = {0};
 
-	if (!branch_has_archive(branch))
-		return refuse_unarchived(branch, err);
-	for (size_t i = 0; i < planner->all.count; i++) {
-		const struct branch *other = planner->all.branches[i];
+	history_collect(&planner->all, branch, &history);
+	for (size_t i = 1; i < history.count; i++) {
+		const struct branch *other = history.branches[i];
 
 		if (other->newest != NULL &&
-		    history_continues(&planner->all, branch, other) &&
+		    (history_continues(&planner->all, branch, other) ||
+			!history_is_shared(branch, other)) &&
 		    (previous == NULL || other->end_ms > previous->end_ms))
 			previous = other;
 	}
+	branch_list_deinit(&history);
+	return previous;
+}
+
+static enum status
+refuse_baseless(
+    const struct planner *planner, struct branch *branch, struct error *err)
+{
+	const struct survey_backup *oldest = branch->place->backups;
+	const struct branch *previous;
+
+	if (!branch_has_archive(branch))
+		return refuse_unarchived(branch, err);
+	previous = find_previous(planner, branch);
 	if (previous != NULL && !branch_has_archive(previous))
 		return refuse_unarchived(previous, err);
 	if (previous != NULL) {
@@ -234,7 +248,7 @@ planner_choose_source(struct planner *planner,
     const struct branch_list *members, bool needs_reach,
     struct restore_source *out, struct error *err)
 {
-	const struct branch *furthest = members->branches[0];
+	struct branch *furthest = members->branches[0];
 	size_t archive_count = 0;
 	bool is_complete = false;
 
