@@ -209,8 +209,7 @@ SLOW = Later("--rate 1KB")
 
 
 def leave_out(verb: str) -> list[Differs]:
-    return [Differs(sample, beside=beside, words=verb, fixture=SecondLost,
-                    fails="")
+    return [Differs(sample, beside=beside, words=verb, fixture=SecondLost)
             for sample, beside in (("--without 2", "--yes"),
                                    ("--yes", "--without 2"))]
 
