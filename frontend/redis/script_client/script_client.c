@@ -1,13 +1,14 @@
 /*
  * A request becomes a call in the waiting queue. When the commits of the
- * previous round are done, work_run() gathers waiting calls into a round and
- * sends it to a free script worker, or sends contended calls to the leader. The
- * worker's reply goes to script_commit.h, and calls that conflicted are queued
- * again. A timer fails overdue calls, and moves the others away from a slow
- * script.
+ * previous round are done, and its clients have had time to return, work_run()
+ * gathers waiting calls into a round and sends it to a free script worker, or
+ * sends contended calls to the leader. The worker's reply goes to
+ * script_commit.h, and calls that conflicted are queued again. A timer fails
+ * overdue calls, and moves the others away from a slow script.
  */
 #include "frontend/redis/script_client/script_client.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "common/base/arithmetic.h"
@@ -20,6 +21,7 @@
 #include "common/ipc/ipc_client.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
+#include "common/metrics/metrics.h"
 #include "common/os/clock.h"
 #include "common/os/path.h"
 #include "common/os/random.h"
@@ -35,6 +37,7 @@
 #include "frontend/redis/script_client/script_turns.h"
 #include "frontend/redis/script_client/worker_loads.h"
 #include "frontend/redis/server/resp_state.h"
+#include "frontend/write_client/gather.h"
 #include "frontend/write_client/write_client.h"
 
 #define TICK_MS 50
@@ -120,6 +123,10 @@ struct script_client {
 	bool has_paused_session;
 	bool has_awaited_input;
 	struct loop_timer *next_turn;
+	/* For awaits_clients(): */
+	struct gather gather;
+	bool is_round_open; /* it is running, or its commits are due */
+	struct loop_timer *gathered;
 	struct buffer message;
 };
 
@@ -231,6 +238,7 @@ script_client_create(struct tcp_shared *tcp)
 	client->work = (struct loop_task){.run = work_run, .context = client};
 	client->tick = loop_timer_create(client->loop, on_tick, client);
 	client->next_turn = loop_timer_create(client->loop, on_settled, client);
+	client->gathered = loop_timer_create(client->loop, on_settled, client);
 	random_fill(&client->last_round, sizeof(client->last_round));
 	runners_open(client, tcp->front->settings);
 	return client;
@@ -252,6 +260,7 @@ script_client_close(struct script_client *client)
 	loop_task_cancel(client->loop, &client->work);
 	loop_timer_close(client->tick);
 	loop_timer_close(client->next_turn);
+	loop_timer_close(client->gathered);
 	buffer_deinit(&client->message);
 	worker_loads_deinit(&client->loads);
 	mem_free(client->runners);
@@ -349,9 +358,28 @@ rotate(struct script_client *client)
 	TAILQ_CONCAT(&client->waiting, &served, link);
 }
 
+static void
+note_sent(struct script_client *client, const struct script_calls *calls)
+{
+	const struct script_call *call;
+	size_t session_count = 0;
+	uint32_t count = 0;
+
+	TAILQ_FOREACH(call, calls, link) {
+		session_count +=
+		    call->resp->scripts.round != client->last_round;
+		call->resp->scripts.round = client->last_round;
+		count++;
+	}
+	metrics_observe(METRIC_SCRIPT_ROUND_RUNS, 0, 0, count);
+	gather_sent(
+	    &client->gather, session_count, clock_monotonic_ns(&clock_system));
+	client->is_round_open = true;
+}
+
 /* Moves those that go now to `calls`; the message has their requests. */
 static uint32_t
-gather(struct script_client *client, struct script_calls *calls,
+fill_round(struct script_client *client, struct script_calls *calls,
     enum script_selection selection)
 {
 	struct buffer *message = &client->message;
@@ -399,6 +427,8 @@ gather(struct script_client *client, struct script_calls *calls,
 		if (call->runs_alone || is_short)
 			break;
 	}
+	if (count > 0)
+		note_sent(client, calls);
 	return count;
 }
 
@@ -426,7 +456,7 @@ send_round(struct script_client *client, enum script_selection selection)
 		return;
 	script_gate_update(
 	    &client->gate, &client->waiting, client->last_number);
-	if (gather(client, &runner->calls, selection) == 0)
+	if (fill_round(client, &runner->calls, selection) == 0)
 		return;
 	runner->state = RUNNER_RUNNING;
 	runner->round = client->last_round;
@@ -478,7 +508,7 @@ send_to_leader(struct script_client *client)
 	uint64_t number;
 
 	TAILQ_INIT(&calls);
-	if (gather(client, &calls, SELECT_FOR_LEADER) == 0)
+	if (fill_round(client, &calls, SELECT_FOR_LEADER) == 0)
 		return;
 	scripts = buffer_slice(&client->message);
 	(void)u64_take(&scripts, &number);
@@ -510,13 +540,57 @@ awaits_input(struct script_client *client)
 	return loop_timer_is_running(client->next_turn);
 }
 
+/* Counts the waiting sessions, or only those that the last round lacked. */
+static size_t
+count_sessions(const struct script_client *client, bool only_new)
+{
+	const struct script_call *call;
+	size_t count = 0;
+
+	TAILQ_FOREACH(call, &client->waiting, link)
+		count += script_call_is_oldest(call) &&
+		    !(only_new &&
+			call->resp->scripts.round == client->last_round);
+	return count;
+}
+
+/* No session counts twice, so a lone client is never waited for. */
+static void
+close_round(struct script_client *client)
+{
+	client->is_round_open = false;
+	gather_answered(&client->gather, count_sessions(client, true),
+	    clock_monotonic_ns(&clock_system));
+}
+
+/* Returns true while the next round waits for the clients of the last one. */
+static bool
+awaits_clients(struct script_client *client)
+{
+	uint64_t delay_ns = gather_delay(&client->gather,
+	    count_sessions(client, false), clock_monotonic_ns(&clock_system));
+
+	if (delay_ns == 0) {
+		loop_timer_stop(client->gathered);
+	} else if (!loop_timer_is_running(client->gathered)) {
+		log_event(
+		    LOG_DEBUG, "script_round_delayed", "ns=%" PRIu64, delay_ns);
+		loop_timer_start_ns(client->gathered, delay_ns);
+	}
+	return delay_ns > 0;
+}
+
 static void
 work_run(void *context)
 {
 	struct script_client *client = context;
 	const struct script_call *first = TAILQ_FIRST(&client->waiting);
 
-	if (first == NULL || is_running(client))
+	if (is_running(client))
+		return;
+	if (client->is_round_open && client->commits.due == 0)
+		close_round(client);
+	if (first == NULL)
 		return;
 	if (client->commits.due > 0) {
 		if (client->gate.reads != NULL &&
@@ -525,7 +599,7 @@ work_run(void *context)
 			send_round(client, SELECT_LOCAL);
 		return;
 	}
-	if (awaits_input(client))
+	if (awaits_input(client) || awaits_clients(client))
 		return;
 	/*
 	 * A script that always conflicts is in flight at every tick, so check

@@ -25,6 +25,7 @@ struct waiter;
 struct resp_scripts {
 	uint32_t taken;
 	uint32_t answered;
+	uint64_t round; /* the last one that had a script of this session */
 	uint64_t full_round; /* the last one in which it had its whole share */
 	bool are_expected; /* behind the next writes */
 	bool is_rerouted; /* the next write: resp_drain_reroute() */
