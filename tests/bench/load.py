@@ -12,6 +12,7 @@ from support.nodes.ports import free_port
 
 KEYS = 1000000
 TICKS = os.sysconf("SC_CLK_TCK")
+IDLE_SHARE = 0.15  # of one processor
 
 
 def wait_for_port(port):
@@ -23,7 +24,12 @@ def wait_for_port(port):
         except OSError:
             if time.monotonic() > deadline:
                 raise
-            time.sleep(0.05)
+            time.sleep(0.005)
+
+
+def cpu_clock(pid: int) -> int:
+    """As clock_getcpuclockid(). /proc has only hundredths of a second."""
+    return ~pid << 3 | 2
 
 
 def cpu_seconds(pids):
@@ -33,20 +39,21 @@ def cpu_seconds(pids):
         try:
             with open("/proc/%d/stat" % pid) as stat:
                 fields = stat.read().rsplit(")", 1)[1].split()
-            total += sum(map(int, fields[11:15]))
-        except FileNotFoundError:
-            pass
-    return total / TICKS
+            total += time.clock_gettime(cpu_clock(pid)) + sum(
+                map(int, fields[13:15])) / TICKS
+        except OSError:
+            pass  # The process has ended.
+    return total
 
 
-def cpu_until_idle(pids):
+def cpu_until_idle(pids, interval=0.1):
     """Returns the CPU time of the processes once it has stopped growing."""
     deadline = time.monotonic() + 30
     before = cpu_seconds(pids)
     while True:
-        time.sleep(0.1)
+        time.sleep(interval)
         now = cpu_seconds(pids)
-        if now - before < 1.5 / TICKS or time.monotonic() > deadline:
+        if now - before < IDLE_SHARE * interval or time.monotonic() > deadline:
             return now
         before = now
 

@@ -1,5 +1,7 @@
 # The benchmarks. `make bench ONLY=NAME` makes the target bench-NAME.
 
+$(call bench_program,bench_client,common/os common/base,$(patsubst \
+    %,tests/bench/client/%.c,replies template))
 $(call bench_program,bench_command,common/engine/apply common/os)
 $(call bench_program,bench_entry_log,replicator/log)
 $(call bench_program,bench_memtable,common/engine/lsm/memtable)
@@ -20,7 +22,7 @@ $(call bench_program,bench_engine,storaged peers,$(patsubst \
 
 bench-programs: $(BENCH_PROGRAMS)
 
-bench: ## run benchmarks (ONLY=servers, peers, fairness, engine, latency, scale, cluster, puts, shards, move, search or webdis)
+bench: ## run benchmarks (ONLY=servers, peers, survey, fairness, engine, latency, scale, cluster, puts, shards, move, search or webdis)
 	@for name in $(or $(ONLY),servers peers); do \
 	    $(MAKE) --no-print-directory bench-$$name \
 		$(if $(ONLY)$(ROUNDS),,ROUNDS=3) || exit; done
@@ -30,6 +32,7 @@ bench-servers: deps-bench
 	@./tests/bench/bench_servers.py $(BUILD)
 
 PEER_CLIENTS := $(BUILD)/tests/bench/bench_pipelines \
+    $(BUILD)/tests/bench/bench_client \
     $(BUILD)/tests/support/disk/slow_sync.so
 peer-clients: $(PEER_CLIENTS)
 
@@ -37,6 +40,11 @@ bench-peers: deps-test
 	@$(MAKE) --no-print-directory build
 	@$(MAKE) $(QUIET) $(PEER_CLIENTS)
 	@./tests/bench/bench_peers.py $(BUILD) $(or $(ROUNDS),7) $(BENCH_PEERS)
+
+bench-survey: deps-test deps-servers
+	@$(MAKE) --no-print-directory build
+	@$(MAKE) $(QUIET) $(PEER_CLIENTS)
+	@./tests/bench/bench_survey.py $(BUILD) $(or $(ROUNDS),1) $(BENCH_SURVEY)
 
 bench-fairness: deps-test deps-servers
 	@$(MAKE) --no-print-directory build

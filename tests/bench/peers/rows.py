@@ -5,20 +5,15 @@ import contextlib
 import os
 import random
 import re
-import subprocess
-from typing import Callable, NamedTuple
+from typing import Callable, Iterator, NamedTuple
 
+from peers.client import CONNECTIONS, DEPTH, InvalidRun, Totals, run_client
 from support.clients.resp_client import RespClient, RespError, encode
 
-CONNECTIONS = 50
-DEPTH = 16
 VALUE = "x" * 100
 MILLION = 1000000
 FILL_ELEMENTS = 1000  # in one command
-
-
-class InvalidRun(Exception):
-    """A run did not measure what its row and its set-up describe."""
+FILL_PIPELINE_BYTES = 256 << 10
 
 
 class Run(NamedTuple):
@@ -30,16 +25,10 @@ class Run(NamedTuple):
     seed: int
 
 
-class Figures(NamedTuple):
-    """What a client has measured."""
-    rate: float  # operations per second
-    p999_ms: float | None
-
-
 class Row(NamedTuple):
     name: str
     title: str
-    measure: Callable[[Run], Figures]
+    measure: Callable[[Run], Totals]
     count: int
     size: int = MILLION
     # The command that stores the row's data, and its words for an element.
@@ -57,36 +46,31 @@ def node_modules(build: str) -> str:
     return os.path.join(build, "bench", "node_modules")
 
 
-def run_client(*arguments: object, **options: object) -> str:
-    """All clients exit with an error at the first error reply."""
-    done = subprocess.run(list(map(str, arguments)), text=True,
-                          capture_output=True, timeout=600, **options)
-    if done.returncode != 0:
-        raise InvalidRun("%s exited with %d: %s" % (
-            arguments[0], done.returncode, done.stderr.strip()))
-    return done.stdout
+def at_rate(run: Run, rate: float, p999_ms: float | None) -> Totals:
+    """For a client that reports a rate, and no CPU time."""
+    return Totals(run.count, run.count / rate, 0, p999_ms)
 
 
-def command(text: str, spread: int = 1) -> Callable[[Run], Figures]:
+def command(text: str, spread: int = 1) -> Callable[[Run], Totals]:
     """Pipelines a command. Each # is a number below spread * size."""
-    def measure(run: Run) -> Figures:
+    def measure(run: Run) -> Totals:
         output = run_client(
             "redis-benchmark", "-p", run.port, "-c", CONNECTIONS, "-P", DEPTH,
             "-n", run.count, "-r", run.size * spread,
             *text.replace("#", "__rand_int__").split())
         # It lists no 99.9th percentile; the next one is the 99.902nd.
-        return Figures(
-            float(re.search(r"throughput summary: (\S+)", output)[1]),
+        return at_rate(
+            run, float(re.search(r"throughput summary: (\S+)", output)[1]),
             next(float(ms) for percent, ms in re.findall(
                 r"([0-9.]+)% <= ([0-9.]+) milli", output)
                 if float(percent) >= 99.9))
     return measure
 
 
-def units(text: str, rate: int = 0, depth: int = 1) -> Callable[[Run], Figures]:
+def units(text: str, rate: int = 0, depth: int = 1) -> Callable[[Run], Totals]:
     """Sends the commands of an operation together, `depth` at a time."""
-    def measure(run: Run) -> Figures:
-        return Figures(*map(float, run_client(
+    def measure(run: Run) -> Totals:
+        return at_rate(run, *map(float, run_client(
             os.path.join(run.build, "tests", "bench", "bench_pipelines"),
             "-k", run.size, "-s", run.seed, "-l",
             *(["-r", rate] if rate else []),
@@ -94,9 +78,9 @@ def units(text: str, rate: int = 0, depth: int = 1) -> Callable[[Run], Figures]:
     return measure
 
 
-def javascript(name: str) -> Callable[[Run], Figures]:
-    def measure(run: Run) -> Figures:
-        return Figures(float(run_client(
+def javascript(name: str) -> Callable[[Run], Totals]:
+    def measure(run: Run) -> Totals:
+        return at_rate(run, float(run_client(
             "node", os.path.join(os.path.dirname(__file__), name + ".js"),
             run.port, run.count, CONNECTIONS, run.size,
             env=dict(os.environ, NODE_PATH=node_modules(run.build)))), None)
@@ -221,12 +205,24 @@ def encode_fill(row: Row, size: int) -> list[bytes]:
         for word in element(i))]) for first in range(0, size, FILL_ELEMENTS)]
 
 
+def split_pipelines(requests: list[bytes]) -> Iterator[list[bytes]]:
+    pipeline, size = [], 0
+    for request in requests:
+        pipeline.append(request)
+        size += len(request)
+        if size >= FILL_PIPELINE_BYTES:
+            yield pipeline
+            pipeline, size = [], 0
+    yield pipeline
+
+
 def send_fill(port: int, requests: list[bytes]) -> None:
     with contextlib.closing(RespClient(("127.0.0.1", port))) as client:
-        for request in requests:
-            client.socket.sendall(request)
-            if isinstance(reply := client.receive(), RespError):
-                raise InvalidRun("storing the data: %s" % reply)
+        for pipeline in split_pipelines(requests):
+            client.socket.sendall(b"".join(pipeline))
+            for _ in pipeline:
+                if isinstance(reply := client.receive(), RespError):
+                    raise InvalidRun("storing the data: %s" % reply)
 
 
 def check_data(row: Row, run: Run) -> None:

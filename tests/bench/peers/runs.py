@@ -5,6 +5,7 @@ import time
 from typing import NamedTuple
 
 from load import cpu_seconds
+from peers.client import Totals
 from peers.cold_data import (check_disk_reads, check_not_resident,
                              disk_read_bytes)
 from peers.rows import (CONNECTIONS, DEPTH, InvalidRun, Row, Run, check_data,
@@ -24,6 +25,7 @@ class Result(NamedTuple):
     cpu_us: float  # for each operation
     memory_mib: float  # when idle after the run
     work: dict[str, int]
+    totals: Totals  # as the client has counted
 
 
 def store_data(server: Server, requests: list[bytes]) -> None:
@@ -56,18 +58,19 @@ def measure_run(row: Row, server: Server, run: Run) -> Result:
         check_not_resident(server.tables())
     syncs, read_bytes = server.delayed_syncs(), disk_read_bytes(pids)
 
-    rate, p999_ms = row.measure(run)
+    totals = row.measure(run)
 
     cpu_at_end = cpu_seconds(pids)
     if row.is_cold:
-        check_disk_reads(disk_read_bytes(pids) - read_bytes, run.count)
+        check_disk_reads(disk_read_bytes(pids) - read_bytes, totals.units)
     if row.writes:
-        check_syncs(server, server.delayed_syncs() - syncs, run.count)
+        check_syncs(server, server.delayed_syncs() - syncs, totals.units)
         server.flush()
     cpu = server.wait_until_idle()
     # Under sustained load, the work that is left would take time from clients.
+    seconds = totals.seconds
     if row.writes and not row.is_latency:
-        rate = run.count / (run.count / rate + cpu - cpu_at_end)
+        seconds += cpu - cpu_at_end
     work = {name: count - work_before[name]
             for name, count in server.count_work().items()}
     if row.writes and work.get("flushes") == 0:
@@ -77,5 +80,6 @@ def measure_run(row: Row, server: Server, run: Run) -> Result:
     server.check_setup()
     memory_mib = server.memory_bytes() / (1 << 20)
     check_data(row, run)
-    return Result(rate, p999_ms, (cpu - cpu_before) / run.count * 1e6,
-                  memory_mib, work)
+    return Result(totals.units / seconds, totals.p999_ms,
+                  (cpu - cpu_before) / totals.units * 1e6, memory_mib, work,
+                  totals)

@@ -45,6 +45,7 @@ class Server:
     """A server with its files in `directory`. It can be started again."""
 
     syncs_each_write = True
+    idle_seconds = 0.1  # without work, after which it counts as idle
 
     def __init__(self, setup: Setup, directory: str) -> None:
         self.setup = setup
@@ -98,7 +99,7 @@ class Server:
     def wait_until_idle(self) -> float:
         """Returns its CPU time."""
         self.settle()
-        return cpu_until_idle(self.pids())
+        return cpu_until_idle(self.pids(), self.idle_seconds)
 
     def memory_bytes(self) -> int:
         """Returns the memory that the kernel cannot reclaim."""
