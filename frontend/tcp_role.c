@@ -27,6 +27,7 @@
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/commands/keys/count_cache.h"
 #include "frontend/redis/commands/keys/count_thread.h"
+#include "frontend/redis/commands/strings/summary_cache.h"
 #include "frontend/core/call/tcp_shared.h"
 
 /* Replies that one turn makes for a client, if there are others. */
@@ -134,6 +135,7 @@ tcp_open(struct front *front, struct net_options *options)
 	tcp->store = tcp_reader_store(&tcp->reader);
 	tcp->store.counts = count_cache_create(front->reader);
 	tcp->count_thread = count_thread_create(front, tcp->store.counts);
+	tcp->store.summaries = summary_cache_create(&tcp->reader);
 	tcp->store.lookups = &front->tally.lookups;
 	front->pause_page = pause_page_open(directory);
 	front->worker_page = worker_page_open(
@@ -174,6 +176,7 @@ tcp_close(void *context)
 	pause_page_close(tcp->front->pause_page);
 	count_thread_close(tcp->count_thread);
 	count_cache_close(tcp->store.counts);
+	summary_cache_close(tcp->store.summaries);
 	key_reader_deinit(&tcp->reader);
 	mem_free(tcp);
 }

@@ -51,6 +51,7 @@ $(call library,frontend/redis,\
     commands/strings/resp_bits.c commands/strings/resp_conditional.c \
     commands/strings/resp_hyperloglog.c commands/strings/resp_reads.c \
     commands/strings/resp_string.c commands/strings/resp_writes.c \
+    commands/strings/summary_cache.c \
     commands/transactions/document_route.c commands/transactions/multi_route.c \
     commands/transactions/resp_slots.c \
     commands/transactions/resp_transaction.c \

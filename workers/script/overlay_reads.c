@@ -294,6 +294,14 @@ reads_features(void *context)
 	return tcp_store_features(&overlay->snapshot);
 }
 
+static void
+reads_select_part(void *context, const struct string_part *part)
+{
+	const struct overlay *overlay = context;
+
+	tcp_store_select_part(&overlay->snapshot, part);
+}
+
 struct tcp_store
 overlay_reads(struct overlay *overlay)
 {
@@ -301,6 +309,7 @@ overlay_reads(struct overlay *overlay)
 	    .context = overlay,
 	    .get = reads_get,
 	    .ask = reads_get,
+	    .select_part = reads_select_part,
 	    .scan = reads_scan,
 	    .count = reads_count,
 	    .size = reads_size,

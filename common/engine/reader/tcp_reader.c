@@ -74,6 +74,14 @@ reader_skip_strings(void *context, bool skips)
 }
 
 static void
+reader_select_part(void *context, const struct string_part *part)
+{
+	const struct key_reader *reader = context;
+
+	view_reader_select_part(reader->view, part);
+}
+
+static void
 reader_prefetch(
     void *context, unsigned database, const struct slice *keys, size_t count)
 {
@@ -246,6 +254,7 @@ tcp_reader_store(struct key_reader *reader)
 	    .get = reader_get,
 	    .ask = reader_ask,
 	    .skip_strings = reader_skip_strings,
+	    .select_part = reader_select_part,
 	    .prefetch = reader_prefetch,
 	    .scan = reader_scan,
 	    .count = reader_count,

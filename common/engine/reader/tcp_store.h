@@ -24,6 +24,8 @@
 struct count_cache;
 struct exact_counts;
 struct slot_table;
+struct string_part;
+struct summary_cache;
 
 /* Keys that are told to be looked up next. */
 #define TCP_PREFETCH_MAX 32u
@@ -68,6 +70,9 @@ struct tcp_store {
 
 	/* As view_reader_skip_strings(). NULL where that would save nothing. */
 	void (*skip_strings)(void *context, bool skips);
+
+	/* As view_reader_select_part(). May be NULL likewise. */
+	void (*select_part)(void *context, const struct string_part *part);
 
 	/*
 	 * Tells which keys are looked up next, at most TCP_PREFETCH_MAX, which
@@ -128,6 +133,9 @@ struct tcp_store {
 	/* Recent key counts of this store; NULL: none are kept. */
 	struct count_cache *counts;
 
+	/* Recent results of PFCOUNT and BITCOUNT; NULL: none are kept. */
+	struct summary_cache *summaries;
+
 	/* For size() of an overlay on this store; may be NULL. */
 	struct exact_counts *exact_counts;
 
@@ -153,6 +161,14 @@ tcp_store_skip_strings(const struct tcp_store *store, bool skips)
 {
 	if (store->skip_strings != NULL)
 		store->skip_strings(store->context, skips);
+}
+
+static inline void
+tcp_store_select_part(
+    const struct tcp_store *store, const struct string_part *part)
+{
+	if (store->select_part != NULL)
+		store->select_part(store->context, part);
 }
 
 /* Returns NULL if the store has no slot table. */

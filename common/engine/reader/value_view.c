@@ -458,15 +458,9 @@ enum status
 value_view_read(const struct value_view *view, size_t offset, size_t size,
     struct buffer *memory, struct slice *out, struct error *err)
 {
-	struct chunked_string string;
-	uint8_t *bytes;
+	const struct chunked_string string = buckets_string(&view->buckets);
+	uint8_t *bytes = buffer_reserve(memory, size);
 
-	if (!view->is_large) {
-		*out = slice_of(view->value.data + offset, size);
-		return STATUS_OK;
-	}
-	string = buckets_string(&view->buckets);
-	bytes = buffer_reserve(memory, size);
 	*out = slice_of(bytes, size);
 	return chunked_string_read(&string, offset, size, bytes, err);
 }

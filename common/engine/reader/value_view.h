@@ -203,7 +203,7 @@ value_view_is_detached(const struct value_view *view)
 enum status
 value_view_borrow(struct value_view *view, struct error *err) MUST_CHECK;
 
-/* Reads bytes that lie within a string, into `memory` if it is large. */
+/* Copies bytes that lie within a chunked string into `memory`. */
 enum status
 value_view_read(const struct value_view *view, size_t offset, size_t size,
     struct buffer *memory, struct slice *out, struct error *err) MUST_CHECK;

@@ -10,6 +10,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/attributes.h"
+#include "common/engine/lsm/record/string_part.h"
 #include "common/engine/lsm/table/point_index.h"
 #include "common/engine/lsm/table/table_reader.h"
 #include "common/engine/lsm/table/table_reader_private.h"
@@ -22,6 +23,13 @@
 #define LOOK_BYTES_MAX (TABLE_READER_LOOK_BYTES + TABLE_PIECE_BYTES)
 /* So often nothing is missing before a table counts as warm. */
 #define COLD_COUNT 64
+
+/*
+ * Reading a part takes a second lookup and hashes whole pages, so it pays only
+ * for a long value, and for a small share of that.
+ */
+#define PARTED_VALUE_BYTES_MIN (2 * TABLE_PIECE_BYTES)
+#define PART_SHARE_DIVISOR 8
 
 struct lookup_call {
 	struct table_reader *reader;
@@ -68,12 +76,62 @@ touch_window(const struct lookup_call *call, uint64_t offset)
 	return true;
 }
 
+static bool
+reads_only_part(const struct lookup_call *call)
+{
+	const struct string_part *part = call->pin->part;
+	size_t size = call->out->value.size;
+
+	return part != NULL && size >= PARTED_VALUE_BYTES_MIN &&
+	    part->size <= size / PART_SHARE_DIVISOR &&
+	    part->offset <= size - part->size;
+}
+
 /* A large value has its own checksum, so its entry is verified without it. */
 static inline bool
 skips_value(const struct lookup_call *call)
 {
 	return UNLIKELY(block_value_is_large(call->out->value.size)) &&
-	    call->pin->skips_strings && !value_type_has_header(call->out->type);
+	    (call->pin->skips_strings || reads_only_part(call)) &&
+	    !value_type_has_header(call->out->type);
+}
+
+/* Before a read of a section: STATUS_COLD if the bytes are not in memory. */
+static enum status
+expect_bytes(const struct lookup_call *call, struct table_section *section,
+    uint64_t offset, uint64_t size, bool is_due, struct error *err)
+{
+	if (!is_due && table_section_is_touched(section, offset) &&
+	    table_section_is_touched(section, offset + size - 1))
+		return STATUS_OK;
+	return touch_piece(call, section, offset, size, err);
+}
+
+/* Copies the pin's part of a mapped value, and verifies its pages. */
+static enum status
+copy_part(const struct lookup_call *call, struct error *err)
+{
+	struct table_reader *reader = call->reader;
+	struct table_section *blocks = &reader->sections[TABLE_SECTION_BLOCKS];
+	const struct string_part *part = call->pin->part;
+	const struct slice value = call->out->value;
+	const uint8_t *bytes = value.data + part->offset;
+	uint64_t offset = (uint64_t)(bytes - blocks->data);
+	uint64_t first = offset / TABLE_PIECE_BYTES;
+	uint64_t count = table_piece_count(offset + part->size) - first;
+	bool is_due = table_reader_is_due(reader);
+
+	if (expect_bytes(call, blocks, offset, part->size, is_due, err) !=
+		STATUS_OK ||
+	    expect_bytes(call, &reader->sections[TABLE_SECTION_PAGE_SUMS],
+		first * TABLE_CHECKSUM_BYTES, count * TABLE_CHECKSUM_BYTES,
+		is_due, err) != STATUS_OK)
+		return err->code;
+	memcpy(part->out, bytes, part->size);
+	/* The damage of a page may be in a neighbor, or in its checksum. */
+	return table_section_check(blocks, offset, part->size)
+	    ? STATUS_OK
+	    : table_reader_verify_large(reader, value, err);
 }
 
 static __attribute__((noinline)) enum status
@@ -81,7 +139,9 @@ match_without_value(
     const struct lookup_call *call, const uint8_t *bytes, struct error *err)
 {
 	if (table_reader_verify_head(call->reader, bytes, call->out, err) !=
-	    STATUS_OK)
+		STATUS_OK ||
+	    (reads_only_part(call) && call->pin->part->size > 0 &&
+		copy_part(call, err) != STATUS_OK))
 		return err->code;
 	call->out->value.data = NULL;
 	*call->found = LOOKUP_FOUND;

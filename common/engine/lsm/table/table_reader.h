@@ -30,6 +30,7 @@
 struct block_cache;
 struct iterator;
 struct range_set;
+struct string_part;
 struct table_block;
 struct table_misses;
 struct table_reader;
@@ -41,6 +42,8 @@ struct table_pin {
 	struct table_misses *misses;
 	/* A lookup may return only the size of a long string, and NULL data. */
 	bool skips_strings;
+	/* Borrowed, or NULL. It may do so too after copying this part. */
+	const struct string_part *part;
 };
 
 /*

@@ -303,6 +303,14 @@ view_reader_skip_strings(struct view_reader *reader, bool skips)
 }
 
 void
+view_reader_select_part(
+    struct view_reader *reader, const struct string_part *part)
+{
+	if (reader->view != NULL)
+		reader->view->pin.part = part;
+}
+
+void
 view_reader_prefetch(
     struct view_reader *reader, const struct slice *keys, size_t count)
 {

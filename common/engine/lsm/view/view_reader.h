@@ -71,6 +71,7 @@ struct clock;
 struct fence_set;
 struct range_set;
 struct slot_table;
+struct string_part;
 struct table_misses;
 struct view;
 struct view_description;
@@ -178,6 +179,13 @@ view_reader_defer(struct view_reader *reader, struct table_misses *misses);
 
 /* While this is on, the value of a long string may have only its size. */
 void view_reader_skip_strings(struct view_reader *reader, bool skips);
+
+/*
+ * Until it is called with NULL, a lookup may copy only this part of a long
+ * string. The value then has its whole size, and NULL data.
+ */
+void view_reader_select_part(
+    struct view_reader *reader, const struct string_part *part);
 
 /*
  * Tells that these keys (VIEW_PREFETCH_MAX at a time) are about to be looked

@@ -54,7 +54,7 @@ value_bits(const struct resp_call *call)
 
 /* Reads a field of the string. Returns false as resp_look_up() does. */
 static bool
-read_field(struct resp_call *call, const struct resp_string *string,
+read_field(struct resp_call *call, struct resp_string *string,
     struct bit_field field, int64_t *number)
 {
 	size_t size;
@@ -348,8 +348,8 @@ clip_range(struct bit_range range, size_t bytes)
  * to the first of them. Returns false as resp_look_up() does.
  */
 static bool
-read_part(struct resp_call *call, const struct resp_string *string,
-    struct part *part, struct slice *bytes)
+read_part(struct resp_call *call, struct resp_string *string, struct part *part,
+    struct slice *bytes)
 {
 	int64_t first = part->start / 8;
 
@@ -374,6 +374,13 @@ count_part(struct slice bytes, const struct part *part)
 	    bitmap_count(slice_of(outside, sizeof(outside)));
 }
 
+static bool
+count_value(struct resp_call *call, struct slice value, uint64_t *count)
+{
+	*count = bitmap_count(value);
+	return true;
+}
+
 enum answer
 resp_run_bitcount(struct resp_call *call)
 {
@@ -382,6 +389,9 @@ resp_run_bitcount(struct resp_call *call)
 	struct bit_range range;
 	struct part part = {0};
 
+	if (call->count == 2)
+		return resp_string_summarize(
+		    call, SUMMARY_SET_BITS, count_value);
 	if (!parse_range(call, 2, &range))
 		return ANSWER_REPLIED;
 	if (!resp_string_open(call, 1, &string))
@@ -421,7 +431,7 @@ find_bit(struct slice value, const struct part *part, int64_t wanted)
  * early match is cheap. Returns false as resp_look_up() does.
  */
 static bool
-search_string(struct resp_call *call, const struct resp_string *string,
+search_string(struct resp_call *call, struct resp_string *string,
     const struct part *part, int64_t wanted, int64_t *position)
 {
 	int64_t bits = FIRST_PIECE_BITS;

@@ -159,7 +159,7 @@ resp_run_strlen(struct resp_call *call)
 	bool is_read;
 
 	tcp_store_skip_strings(call->store, true);
-	is_read = resp_string_measure(call, 1, &string);
+	is_read = resp_string_open(call, 1, &string);
 	tcp_store_skip_strings(call->store, false);
 	if (!is_read)
 		return resp_unread(call);

@@ -1,20 +1,25 @@
 #include "frontend/redis/commands/strings/resp_string.h"
 
+#include "common/engine/lsm/record/string_part.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/commands/resp_handlers.h"
 
 bool
-resp_string_measure(
+resp_string_open(
     struct resp_call *call, uint32_t index, struct resp_string *out)
 {
+	static const struct string_part nothing;
 	struct tcp_entry entry;
 	struct error err;
+	bool is_read;
 
 	out->index = index;
 	out->size = 0;
-	if (!resp_look_up(call, index, &entry, &out->is_found))
-		return false;
-	if (!out->is_found)
-		return true;
+	tcp_store_select_part(call->store, &nothing);
+	is_read = resp_look_up(call, index, &entry, &out->is_found);
+	tcp_store_select_part(call->store, NULL);
+	if (!is_read || !out->is_found)
+		return is_read;
 	if (!value_type_is_string(entry.type))
 		return resp_reject(call, RESP_ERROR_TYPE);
 	if (!value_view_open(call->store, &entry, &out->view)) {
@@ -23,27 +28,64 @@ resp_string_measure(
 		return resp_ordered_fail(call, index, &err);
 	}
 	out->size = (size_t)out->view.bytes;
+	out->bytes = out->view.is_large ? NULL : entry.value.data;
 	return true;
 }
 
-bool
-resp_string_open(
-    struct resp_call *call, uint32_t index, struct resp_string *out)
+/* Looks up the entry that has all bytes of an inline or detached string. */
+static enum status
+find_bytes(
+    const struct resp_call *call, struct resp_string *string, struct error *err)
 {
-	struct error err;
+	const struct tcp_store *store = call->store;
+	struct value_view view = string->view;
+	struct tcp_entry entry;
+	bool found;
 
-	if (!resp_string_measure(call, index, out))
-		return false;
-	/* Each lookup verifies a whole entry, so reads share this one. */
-	return !out->is_found ||
-	    value_view_borrow(&out->view, &err) == STATUS_OK ||
-	    resp_ordered_fail(call, index, &err);
+	if (view.is_large) {
+		if (value_view_borrow(&view, err) != STATUS_OK)
+			return err->code;
+		string->bytes = view.value.data;
+		return STATUS_OK;
+	}
+	if (store->ask(store->context, call->database,
+		call->arguments[string->index], &entry, &found,
+		err) != STATUS_OK)
+		return err->code;
+	if (!found || entry.value.size != string->size)
+		return error_set(
+		    err, STATUS_CORRUPT, "the bytes of a string are lost");
+	string->bytes = entry.value.data;
+	return STATUS_OK;
+}
+
+/* The store either copies the part, or returns all bytes for later reads. */
+static enum status
+read_part(const struct resp_call *call, struct resp_string *string,
+    size_t offset, size_t size, struct slice *out, struct error *err)
+{
+	struct string_part part = {.offset = offset, .size = size};
+	enum status status = STATUS_OK;
+
+	if (string->bytes == NULL && size < string->size) {
+		part.out = buffer_reserve(&call->task->whole, size);
+		tcp_store_select_part(call->store, &part);
+	}
+	if (string->bytes == NULL) {
+		status = find_bytes(call, string, err);
+		tcp_store_select_part(call->store, NULL);
+	}
+	*out = slice_of(
+	    string->bytes != NULL ? string->bytes + offset : part.out, size);
+	return status;
 }
 
 bool
-resp_string_read(struct resp_call *call, const struct resp_string *string,
+resp_string_read(struct resp_call *call, struct resp_string *string,
     size_t offset, size_t size, struct slice *out)
 {
+	const struct value_view *view = &string->view;
+	enum status status;
 	struct error err;
 
 	*out = SLICE_EMPTY;
@@ -51,9 +93,35 @@ resp_string_read(struct resp_call *call, const struct resp_string *string,
 		return true;
 	if (size > string->size - offset)
 		size = string->size - offset;
-	return value_view_read(&string->view, offset, size, &call->task->whole,
-		   out, &err) == STATUS_OK ||
+	status = view->is_large && !value_view_is_detached(view)
+	    ? value_view_read(view, offset, size, &call->task->whole, out, &err)
+	    : read_part(call, string, offset, size, out, &err);
+	return status == STATUS_OK ||
 	    resp_ordered_fail(call, string->index, &err);
+}
+
+enum answer
+resp_string_summarize(struct resp_call *call, enum summary_kind kind,
+    resp_string_summarizer *summarize)
+{
+	struct summary_cache *cache = call->store->summaries;
+	struct summary_key key = {kind, call->database, call->arguments[1], 0};
+	struct resp_string string;
+	struct slice value;
+	uint64_t number = 0;
+
+	if (!resp_string_open(call, 1, &string))
+		return resp_unread(call);
+	if (string.is_found)
+		key.sequence = string.view.sequence;
+	if (string.is_found && !summary_cache_find(cache, &key, &number)) {
+		if (!resp_string_read(call, &string, 0, string.size, &value) ||
+		    !summarize(call, value, &number))
+			return resp_unread(call);
+		summary_cache_add(cache, &key, number);
+	}
+	resp_write_integer(call->out, (int64_t)number);
+	return ANSWER_REPLIED;
 }
 
 bool

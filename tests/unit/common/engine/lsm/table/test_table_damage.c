@@ -7,10 +7,12 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "common/base/mem.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
 #include "common/engine/lsm/record/iterator.h"
 #include "common/engine/lsm/record/range_set.h"
+#include "common/engine/lsm/record/string_part.h"
 #include "common/engine/lsm/table/block_cache.h"
 #include "common/engine/lsm/table/table_format.h"
 #include "common/engine/lsm/table/table_reader.h"
@@ -517,6 +519,93 @@ file_cut_under_its_mapping_is_an_io_error(void)
 	teardown(&subject);
 }
 
+#define PART_BYTES_MAX 5000
+
+/* Returns false if the lookup fails. Otherwise the part must be intact. */
+static bool
+get_part(struct subject *subject, const struct entry *wanted, size_t offset,
+    size_t size)
+{
+	uint8_t bytes[PART_BYTES_MAX];
+	const struct string_part part = {offset, size, bytes};
+	struct entry entry;
+	enum status status;
+	enum lookup found;
+	struct error err;
+
+	subject->pin.part = &part;
+	status = table_reader_get(subject->reader, wanted->key,
+	    hash64(wanted->key), &subject->pin, &entry, &found, &err);
+	subject->pin.part = NULL;
+	if (status != STATUS_OK)
+		return false;
+	CU_ASSERT_EQUAL_FATAL(found, LOOKUP_FOUND);
+	CU_ASSERT_EQUAL_FATAL(entry.value.size, wanted->value.size);
+	CU_ASSERT_PTR_NULL_FATAL(entry.value.data);
+	CU_ASSERT_EQUAL_FATAL(
+	    memcmp(bytes, wanted->value.data + offset, size), 0);
+	return true;
+}
+
+/* Flips a bit in a random part, then one in the whole file. */
+static void
+flip_around_parts(
+    struct subject *subject, const struct entry *wanted, struct rng *rng)
+{
+	size_t file_size = subject->summary.size_bytes;
+	uint8_t *file = mem_new(file_size);
+	unsigned survived_count = 0;
+	size_t start;
+
+	CHECK(pread(subject->fd, file, file_size, 0) == (ssize_t)file_size);
+	start = (size_t)((uint8_t *)memmem(file, file_size, wanted->value.data,
+			     wanted->value.size) -
+	    file);
+	for (unsigned i = 0; i < 1000; i++) {
+		size_t size = 1 + rng_below(rng, PART_BYTES_MAX);
+		size_t offset = rng_below(rng, wanted->value.size - size + 1);
+		uint64_t bit = 8 * (start + offset) + rng_below(rng, 8 * size);
+
+		CU_ASSERT_FATAL(get_part(subject, wanted, offset, size));
+		flip_bit(subject, bit);
+		CU_ASSERT_FALSE_FATAL(get_part(subject, wanted, offset, size));
+		flip_bit(subject, bit);
+		bit = rng_below(rng, 8 * file_size);
+		flip_bit(subject, bit);
+		survived_count += get_part(subject, wanted, offset, size);
+		flip_bit(subject, bit);
+	}
+	/* Most of those bits are in pages that the part does not need. */
+	CU_ASSERT(survived_count > 500);
+	mem_free(file);
+}
+
+static void
+damaged_part_of_a_string_is_never_served(void)
+{
+	static uint8_t value[20 * PART_BYTES_MAX];
+	struct rng rng = rng_seeded(suite_seed());
+	struct subject subject;
+	struct entry *wanted;
+	struct error err;
+
+	setup(&subject);
+	for (size_t i = 0; i < sizeof(value); i++)
+		value[i] = (uint8_t)rng_below(&rng, 256);
+	wanted = subject.sample.entries +
+	    sample_find(&subject.sample, slice_of_string("cherry"));
+	wanted->value = slice_of(value, sizeof(value));
+	for (unsigned i = 0; i < 2; i++) {
+		subject.is_old = i > 0;
+		build(&subject, COMPRESSION_NONE);
+		ASSERT_OK(open_subject(&subject, 0, NULL, &err), &err);
+		flip_around_parts(&subject, wanted, &rng);
+		table_pin_release(&subject.pin);
+		table_reader_close(subject.reader);
+	}
+	teardown(&subject);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -525,6 +614,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(bit_that_flips_after_the_first_read_is_never_served),
 	    SUITE_CASE(flips_in_a_larger_table_are_never_served),
 	    SUITE_CASE(entry_stays_intact_while_an_iterator_stands_on_it),
+	    SUITE_CASE(damaged_part_of_a_string_is_never_served),
 	    SUITE_CASE(every_replaced_byte_is_found),
 	    SUITE_CASE(file_of_another_length_is_refused),
 	    SUITE_CASE(table_of_another_name_store_or_size_is_refused),
