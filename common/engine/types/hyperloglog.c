@@ -29,6 +29,9 @@
 /* A longer sparse encoding becomes dense, as in Redis by default. */
 #define SPARSE_BYTES_MAX 3000
 
+/* A new register splits a run of zeroes into at most five bytes, from two. */
+#define SPARSE_GROWTH_BYTES_MAX 3u
+
 /* A group is 8 registers, which fill 6 bytes. */
 #define REGISTER_BITS 6u
 #define REGISTER_MASK 0x3fu
@@ -41,23 +44,26 @@
 
 /* Registers */
 
+/* Registers need not be padded, so the last one touches only its own byte. */
 static uint8_t
-get_register(const struct hll *hll, size_t index)
+get_register(const uint8_t *registers, size_t index)
 {
 	size_t bit = index * REGISTER_BITS;
+	unsigned bits = registers[bit / 8] |
+	    (unsigned)registers[(bit + REGISTER_BITS - 1) / 8] << 8;
 
-	return (unsigned)u16_load(hll->registers + bit / 8) >> bit % 8 &
-	    REGISTER_MASK;
+	return bits >> bit % 8 & REGISTER_MASK;
 }
 
 static void
-set_register(struct hll *hll, size_t index, uint8_t value)
+set_register(uint8_t *registers, size_t index, uint8_t value)
 {
 	size_t bit = index * REGISTER_BITS;
-	uint8_t *bytes = hll->registers + bit / 8;
-	unsigned others = u16_load(bytes) & ~(REGISTER_MASK << bit % 8);
+	unsigned flipped = (unsigned)(get_register(registers, index) ^ value)
+	    << bit % 8;
 
-	u16_store(bytes, (uint16_t)(others | (unsigned)value << bit % 8));
+	registers[bit / 8] ^= (uint8_t)flipped;
+	registers[(bit + REGISTER_BITS - 1) / 8] ^= (uint8_t)(flipped >> 8);
 }
 
 static uint64_t
@@ -91,17 +97,26 @@ hash(struct slice element)
 	return sum ^ sum >> 47;
 }
 
+/* Returns the register of an element, and the least value that it implies. */
+static uint8_t
+locate_element(struct slice element, size_t *index)
+{
+	uint64_t bits = hash(element);
+	uint64_t rest = bits >> INDEX_BITS | UINT64_C(1) << REST_BITS;
+
+	*index = bits % HLL_REGISTERS;
+	return (uint8_t)(__builtin_ctzll(rest) + 1);
+}
+
 bool
 hll_add(struct hll *hll, struct slice element)
 {
-	uint64_t bits = hash(element);
-	size_t index = bits % HLL_REGISTERS;
-	uint64_t rest = bits >> INDEX_BITS | UINT64_C(1) << REST_BITS;
-	uint8_t value = (uint8_t)(__builtin_ctzll(rest) + 1);
+	size_t index;
+	uint8_t value = locate_element(element, &index);
 
-	if (value <= get_register(hll, index))
+	if (value <= get_register(hll->registers, index))
 		return false;
-	set_register(hll, index, value);
+	set_register(hll->registers, index, value);
 	return true;
 }
 
@@ -151,56 +166,83 @@ hll_merge(struct hll *hll, const struct hll *other)
 
 /* Reading */
 
+/* Consecutive registers with the same value. */
+struct run {
+	uint8_t value;
+	size_t count;
+};
+
+/* Decodes and consumes a run. Returns false at the end, or if it is cut off. */
+static inline bool
+decode_run(struct slice *bytes, struct run *out)
+{
+	uint8_t first;
+	uint8_t second;
+
+	if (!u8_take(bytes, &first))
+		return false;
+	if ((first & (VALUES | MANY_ZEROES)) != MANY_ZEROES) {
+		bool has_value = (first & VALUES) != 0;
+
+		out->value = has_value ? (uint8_t)((first >> 2 & 0x1f) + 1) : 0;
+		out->count = (first & (has_value ? 3u : 0x3fu)) + 1;
+		return true;
+	}
+	if (!u8_take(bytes, &second))
+		return false;
+	*out = (struct run){0, ((first & 0x3fu) << 8 | second) + 1};
+	return true;
+}
+
 static bool
 read_sparse(struct slice bytes, struct hll *out)
 {
 	size_t end = 0;
+	struct run run;
 
 	while (bytes.size > 0) {
-		uint8_t first = bytes.data[0];
-		bool is_long = (first & (VALUES | MANY_ZEROES)) == MANY_ZEROES;
-		uint8_t value = 0;
-		size_t count = (first & 0x3fu) + 1;
-
-		if (is_long && bytes.size < 2)
+		if (!decode_run(&bytes, &run) ||
+		    run.count > HLL_REGISTERS - end)
 			return false;
-		if (is_long)
-			count = ((first & 0x3fu) << 8 | bytes.data[1]) + 1;
-		if ((first & VALUES) != 0) {
-			value = (uint8_t)((first >> 2 & 0x1f) + 1);
-			count = (first & 3u) + 1;
-		}
-		if (count > HLL_REGISTERS - end)
-			return false;
-		for (size_t i = 0; value > 0 && i < count; i++)
-			set_register(out, end + i, value);
-		end += count;
-		bytes.data += 1 + is_long;
-		bytes.size -= 1 + (size_t)is_long;
+		for (size_t i = 0; run.value > 0 && i < run.count; i++)
+			set_register(out->registers, end + i, run.value);
+		end += run.count;
 	}
 	return end == HLL_REGISTERS;
+}
+
+static bool
+has_header(struct slice value)
+{
+	return value.size >= HLL_HEAD_BYTES &&
+	    memcmp(value.data, "HYLL", 4) == 0 &&
+	    (value.data[FORM_AT] == SPARSE ||
+		(value.data[FORM_AT] == DENSE && value.size == HLL_BYTES_MAX));
+}
+
+static struct slice
+registers_of(struct slice value)
+{
+	return slice_of(
+	    value.data + HLL_HEAD_BYTES, value.size - HLL_HEAD_BYTES);
 }
 
 enum hll_form
 hll_open(struct slice value, struct hll *out)
 {
-	struct slice registers;
-	uint8_t form;
+	size_t copied;
 
-	if (value.size < HLL_HEAD_BYTES || memcmp(value.data, "HYLL", 4) != 0)
+	if (!has_header(value))
 		return HLL_OTHER;
-	form = value.data[FORM_AT];
-	if (form > SPARSE || (form == DENSE && value.size != HLL_BYTES_MAX))
-		return HLL_OTHER;
-	registers =
-	    slice_of(value.data + HLL_HEAD_BYTES, value.size - HLL_HEAD_BYTES);
-	*out = (struct hll){.is_dense = form == DENSE};
+	out->is_dense = value.data[FORM_AT] == DENSE;
+	copied = out->is_dense ? HLL_DENSE_BYTES : 0;
 	memcpy(out->head, value.data + HLL_HEAD_BYTES - sizeof(out->head),
 	    sizeof(out->head));
-	if (form == SPARSE)
-		return read_sparse(registers, out) ? HLL_VALID : HLL_DAMAGED;
-	memcpy(out->registers, registers.data, registers.size);
-	return HLL_VALID;
+	memcpy(out->registers, registers_of(value).data, copied);
+	memset(out->registers + copied, 0, sizeof(out->registers) - copied);
+	return out->is_dense || read_sparse(registers_of(value), out)
+	    ? HLL_VALID
+	    : HLL_DAMAGED;
 }
 
 /* Writing */
@@ -251,7 +293,7 @@ write_sparse(const struct hll *hll, struct buffer *out)
 	size_t count;
 
 	for (size_t i = 0; i < HLL_REGISTERS; i += count) {
-		uint8_t value = get_register(hll, i);
+		uint8_t value = get_register(hll->registers, i);
 
 		count = find_run_end(hll, i, value) - i;
 		if (value > SPARSE_VALUE_MAX)
@@ -278,6 +320,145 @@ hll_write(const struct hll *hll, struct buffer *out)
 	out->end = out->start + start + sizeof(head);
 	out->data[out->start + start + FORM_AT] = DENSE;
 	buffer_append(out, hll->registers, HLL_DENSE_BYTES);
+}
+
+/* Adding to a stored value */
+
+/* One register of a sparse value, and its run with the two adjacent ones. */
+struct neighborhood {
+	struct run runs[3]; /* a missing one has no registers */
+	size_t offset; /* of the register in the middle run */
+	const uint8_t *start; /* of the encoded runs */
+	const uint8_t *end;
+};
+
+/* Like Redis, checks only the runs up to the register. */
+static bool
+find_neighborhood(struct slice bytes, size_t index, struct neighborhood *out)
+{
+	const uint8_t *previous = bytes.data;
+	const uint8_t *current = bytes.data;
+	struct slice before;
+	struct run run;
+
+	for (;; previous = current, current = bytes.data) {
+		if (!decode_run(&bytes, &run))
+			return false;
+		if (index < run.count)
+			break;
+		index -= run.count;
+	}
+	*out = (struct neighborhood){
+	    .runs[1] = run, .offset = index, .start = previous};
+	before = slice_of(previous, (size_t)(current - previous));
+	(void)decode_run(&before, &out->runs[0]);
+	if (bytes.size > 0 && !decode_run(&bytes, &out->runs[2]))
+		return false;
+	out->end = bytes.data;
+	return true;
+}
+
+/* Appends the three runs, with a new value for the register. */
+static void
+write_neighborhood(
+    const struct neighborhood *old, uint8_t value, struct buffer *out)
+{
+	const struct run middle = old->runs[1];
+	const struct run runs[] = {old->runs[0], {middle.value, old->offset},
+	    {value, 1}, {middle.value, middle.count - old->offset - 1},
+	    old->runs[2]};
+	struct run pending = {0};
+
+	for (size_t i = 0; i < sizeof(runs) / sizeof(runs[0]); i++) {
+		if (runs[i].count == 0)
+			continue;
+		if (pending.count > 0 && pending.value != runs[i].value) {
+			write_run(out, pending.value, pending.count);
+			pending.count = 0;
+		}
+		pending.value = runs[i].value;
+		pending.count += runs[i].count;
+	}
+	write_run(out, pending.value, pending.count);
+}
+
+/* `value` is NULL for an absent key, which is created even without elements. */
+static enum hll_form
+add_unpacked(const struct slice *value, const struct slice *elements,
+    size_t count, struct buffer *out)
+{
+	bool is_changed = value == NULL;
+	struct hll hll = {0};
+	enum hll_form form = value != NULL ? hll_open(*value, &hll) : HLL_VALID;
+
+	for (size_t i = 0; form == HLL_VALID && i < count; i++)
+		is_changed |= hll_add(&hll, elements[i]);
+	if (is_changed)
+		hll_write(&hll, out);
+	return form;
+}
+
+static enum hll_form
+add_sparse(struct slice value, struct slice element, struct buffer *out)
+{
+	struct neighborhood old;
+	size_t index;
+	uint8_t least = locate_element(element, &index);
+
+	if (!find_neighborhood(registers_of(value), index, &old))
+		return HLL_DAMAGED;
+	if (least <= old.runs[1].value)
+		return HLL_VALID;
+	/* Runs with too many registers could not be joined. */
+	if (least > SPARSE_VALUE_MAX ||
+	    old.runs[0].count + old.runs[1].count + old.runs[2].count >
+		HLL_REGISTERS ||
+	    value.size + SPARSE_GROWTH_BYTES_MAX > SPARSE_BYTES_MAX)
+		return add_unpacked(&value, &element, 1, out);
+	(void)buffer_reserve(out, value.size + SPARSE_GROWTH_BYTES_MAX);
+	buffer_append(out, value.data, (size_t)(old.start - value.data));
+	write_neighborhood(&old, least, out);
+	buffer_append(
+	    out, old.end, (size_t)(value.data + value.size - old.end));
+	return HLL_VALID;
+}
+
+/* Copies the value only when the first register changes. */
+static void
+add_dense(struct slice value, const struct slice *elements, size_t count,
+    struct buffer *out)
+{
+	for (size_t i = 0; i < count; i++) {
+		size_t index;
+		uint8_t least = locate_element(elements[i], &index);
+
+		if (least <= get_register(registers_of(value).data, index))
+			continue;
+		if (buffer_size(out) == 0)
+			buffer_append_slice(out, value);
+		value = buffer_slice(out);
+		set_register(
+		    out->data + out->start + HLL_HEAD_BYTES, index, least);
+	}
+}
+
+enum hll_form
+hll_value_add(const struct slice *value, const struct slice *elements,
+    size_t count, struct buffer *out)
+{
+	enum hll_form form = HLL_VALID;
+
+	if (value != NULL && !has_header(*value))
+		return HLL_OTHER;
+	if (value != NULL && value->data[FORM_AT] == DENSE)
+		add_dense(*value, elements, count, out);
+	else if (value != NULL && count == 1)
+		form = add_sparse(*value, elements[0], out);
+	else
+		form = add_unpacked(value, elements, count, out);
+	if (buffer_size(out) > 0)
+		out->data[out->start + HLL_HEAD_BYTES - 1] |= IS_STALE;
+	return form;
 }
 
 /*
@@ -324,19 +505,25 @@ tau(double share)
 
 /* Returns the sum of 2^-value over the registers that are not 0. */
 static double
-sum_by_histogram(const struct hll *hll, uint32_t *zero_count)
+sum_histogram(const uint32_t counts[REGISTER_MASK + 1])
 {
 	const double all = HLL_REGISTERS;
-	uint32_t counts[REGISTER_MASK + 1] = {0};
-	double sum;
+	double sum = all * tau((all - counts[REST_BITS + 1]) / all);
 
-	for (size_t i = 0; i < HLL_REGISTERS; i++)
-		counts[get_register(hll, i)]++;
-	sum = all * tau((all - counts[REST_BITS + 1]) / all);
 	for (int i = REST_BITS; i >= 1; i--)
 		sum = (sum + counts[i]) * 0.5;
-	*zero_count = counts[0];
 	return sum;
+}
+
+static double
+sum_by_histogram(const struct hll *hll, uint32_t *zero_count)
+{
+	uint32_t counts[REGISTER_MASK + 1] = {0};
+
+	for (size_t i = 0; i < HLL_REGISTERS; i++)
+		counts[get_register(hll->registers, i)]++;
+	*zero_count = counts[0];
+	return sum_histogram(counts);
 }
 
 /*
@@ -380,15 +567,54 @@ sum_registers(const struct hll *hll, uint32_t *zero_count)
 	return ldexp((double)(sum % WEIGHT(0)), -FRACTION_BITS);
 }
 
-uint64_t
-hll_count(const struct hll *hll)
+static uint64_t
+estimate(double sum, uint32_t zero_count)
 {
 	/* 1 / (2 ln 2) */
 	const double alpha = 0.721347520444481703680;
 	const double all = HLL_REGISTERS;
-	uint32_t zero_count;
-	double sum = sum_registers(hll, &zero_count);
 
 	sum += all * sigma(zero_count / all);
 	return (uint64_t)llround(alpha * all * all / sum);
+}
+
+uint64_t
+hll_count(const struct hll *hll)
+{
+	uint32_t zero_count;
+	double sum = sum_registers(hll, &zero_count);
+
+	return estimate(sum, zero_count);
+}
+
+static enum hll_form
+count_sparse(struct slice bytes, uint64_t *out)
+{
+	uint32_t counts[REGISTER_MASK + 1] = {0};
+	size_t end = 0;
+	struct run run;
+
+	for (; bytes.size > 0; end += run.count) {
+		if (!decode_run(&bytes, &run))
+			return HLL_DAMAGED;
+		counts[run.value] += (uint32_t)run.count;
+	}
+	if (end != HLL_REGISTERS)
+		return HLL_DAMAGED;
+	*out = estimate(sum_histogram(counts), counts[0]);
+	return HLL_VALID;
+}
+
+enum hll_form
+hll_value_count(struct slice value, uint64_t *out)
+{
+	enum hll_form form;
+	struct hll hll;
+
+	if (has_header(value) && value.data[FORM_AT] == SPARSE)
+		return count_sparse(registers_of(value), out);
+	form = hll_open(value, &hll);
+	if (form == HLL_VALID)
+		*out = hll_count(&hll);
+	return form;
 }

@@ -51,4 +51,15 @@ uint64_t hll_count(const struct hll *hll);
 /* Appends it as it is to be stored after a change. */
 void hll_write(const struct hll *hll, struct buffer *out);
 
+/*
+ * Adds elements to a stored value, which is NULL for an absent key. If that
+ * changes or creates it, the empty buffer `out` gets the new value. Damage in a
+ * part of the value that the elements do not touch may go unnoticed.
+ */
+enum hll_form hll_value_add(const struct slice *value,
+    const struct slice *elements, size_t count, struct buffer *out);
+
+/* Has the result of hll_open() and hll_count(), but is faster. */
+enum hll_form hll_value_count(struct slice value, uint64_t *out);
+
 #endif

@@ -7,25 +7,15 @@
 #include "common/engine/command/command.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_queue.h"
+#include "frontend/redis/commands/strings/resp_string.h"
 #include "common/protocols/resp/resp_writer.h"
 #include "frontend/core/call/tcp_call.h"
 #include "common/engine/reader/tcp_store.h"
 
-/*
- * Takes what the key at an argument has; an absent one has had no element.
- * False after it has written an error, or when resp_unread() says what to do.
- */
+/* Returns false after writing the error for a value that is not valid. */
 static bool
-take(struct resp_call *call, uint32_t index, struct hll *out, bool *found)
+check_form(struct resp_call *call, enum hll_form form)
 {
-	enum hll_form form = HLL_VALID;
-	struct tcp_entry entry;
-
-	if (!resp_look_up_string(call, index, &entry, found))
-		return false;
-	*out = (struct hll){0};
-	if (*found)
-		form = hll_open(entry.value, out);
 	if (form == HLL_OTHER)
 		resp_write_error(call->out,
 		    "WRONGTYPE Key is not a valid HyperLogLog string value.");
@@ -35,48 +25,64 @@ take(struct resp_call *call, uint32_t index, struct hll *out, bool *found)
 	return form == HLL_VALID;
 }
 
-/* Adds what the keys from an argument on have. */
+/* Merges the values of all keys. Returns false as resp_look_up() does. */
 static bool
-take_all(struct resp_call *call, uint32_t first, struct hll *all)
+merge_keys(struct resp_call *call, struct hll *all)
 {
+	bool is_first = true;
+	struct tcp_entry entry;
 	struct hll other;
 	bool found;
 
-	for (uint32_t i = first; i < call->count; i++) {
-		if (!take(call, i, &other, &found))
+	for (uint32_t i = 1; i < call->count; i++) {
+		if (!resp_look_up_string(call, i, &entry, &found))
 			return false;
-		hll_merge(all, &other);
+		if (!found)
+			continue;
+		if (!check_form(
+			call, hll_open(entry.value, is_first ? all : &other)))
+			return false;
+		if (!is_first)
+			hll_merge(all, &other);
+		is_first = false;
 	}
+	if (is_first)
+		*all = (struct hll){0};
 	return true;
+}
+
+static bool
+count_value(struct resp_call *call, struct slice value, uint64_t *count)
+{
+	return check_form(call, hll_value_count(value, count));
 }
 
 enum answer
 resp_run_pfcount(struct resp_call *call)
 {
 	struct hll all;
-	bool found;
 
-	if (!take(call, 1, &all, &found) || !take_all(call, 2, &all))
+	if (call->count == 2)
+		return resp_string_summarize(
+		    call, SUMMARY_CARDINALITY, count_value);
+	if (!merge_keys(call, &all))
 		return resp_unread(call);
 	resp_write_integer(call->out, (int64_t)hll_count(&all));
 	return ANSWER_REPLIED;
 }
 
-/* Queues what argument 1 has from now on; its deadline stays. */
+/* Queues a new value for argument 1, and frees it. The deadline stays. */
 static enum answer
-queue(struct resp_call *call, const struct hll *hll)
+queue_value(struct resp_call *call, struct buffer *value)
 {
-	struct buffer value = {0};
-	struct command command = {.op = COMMAND_PUT,
+	const struct command command = {.op = COMMAND_PUT,
 	    .flags = COMMAND_KEEP_DEADLINE,
 	    .database = call->database,
-	    .key = call->arguments[1]};
-	enum answer answer;
+	    .key = call->arguments[1],
+	    .value = buffer_slice(value)};
+	enum answer answer = resp_queue(call, &command, 1);
 
-	hll_write(hll, &value);
-	command.value = buffer_slice(&value);
-	answer = resp_queue(call, &command, 1);
-	buffer_deinit(&value);
+	buffer_deinit(value);
 	return answer;
 }
 
@@ -84,21 +90,22 @@ enum answer
 resp_run_pfadd(struct resp_call *call)
 {
 	struct batch_builder *batch = call->batch;
-	struct hll hll;
+	struct buffer value = {0};
+	struct tcp_entry entry;
 	bool is_read;
 	bool found;
 
 	/* Read from the store, which includes the script's earlier writes. */
 	call->batch = NULL;
-	is_read = take(call, 1, &hll, &found);
+	is_read = resp_look_up_string(call, 1, &entry, &found);
 	call->batch = batch;
-	if (!is_read)
+	if (!is_read ||
+	    !check_form(call,
+		hll_value_add(found ? &entry.value : NULL, call->arguments + 2,
+		    call->count - 2, &value)))
 		return ANSWER_REPLIED;
-	for (uint32_t i = 2; i < call->count; i++)
-		if (hll_add(&hll, call->arguments[i]))
-			found = false;
-	if (!found)
-		return queue(call, &hll);
+	if (buffer_size(&value) > 0)
+		return queue_value(call, &value);
 	resp_write_integer(call->out, 0);
 	return ANSWER_REPLIED;
 }
@@ -107,11 +114,15 @@ enum answer
 resp_run_pfmerge(struct resp_call *call)
 {
 	struct batch_builder *batch = call->batch;
-	struct hll all = {0};
+	struct buffer value = {0};
+	struct hll all;
 	bool is_read;
 
 	call->batch = NULL;
-	is_read = take_all(call, 1, &all);
+	is_read = merge_keys(call, &all);
 	call->batch = batch;
-	return is_read ? queue(call, &all) : ANSWER_REPLIED;
+	if (!is_read)
+		return ANSWER_REPLIED;
+	hll_write(&all, &value);
+	return queue_value(call, &value);
 }

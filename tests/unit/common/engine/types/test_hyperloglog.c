@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/mem.h"
 #include "common/base/rng.h"
 #include "common/engine/types/hyperloglog.h"
 #include "tests/support/suite.h"
@@ -177,6 +178,85 @@ runs_of_any_length_survive_the_sparse_encoding(void)
 	}
 }
 
+/* Compares a stored value with `hll`, which has had the same elements. */
+static void
+check_value(struct slice value)
+{
+	static struct hll opened;
+	uint64_t count;
+
+	CU_ASSERT_EQUAL_FATAL(hll_open(value, &opened), HLL_VALID);
+	CU_ASSERT_EQUAL_FATAL(
+	    memcmp(opened.registers, hll.registers, sizeof(hll.registers)), 0);
+	CU_ASSERT_EQUAL_FATAL(hll_value_count(value, &count), HLL_VALID);
+	CU_ASSERT_EQUAL_FATAL(count, hll_count(&hll));
+	CU_ASSERT_FATAL(opened.is_dense || value.size <= 3000);
+}
+
+static void
+adding_in_place_equals_adding_unpacked(void)
+{
+	struct rng rng = rng_seeded(suite_seed());
+	uint64_t base = rng_below(&rng, UINT32_MAX);
+	struct buffer value = {0};
+
+	hll = (struct hll){0};
+	hll_write(&hll, &value);
+	for (unsigned i = 0; i < 6000; i++) {
+		const struct slice old = buffer_slice(&value);
+		const uint64_t numbers[] = {
+		    base + rng_below(&rng, 8000), base + rng_below(&rng, 8000)};
+		const struct slice elements[] = {
+		    slice_of(&numbers[0], 8), slice_of(&numbers[1], 8)};
+		size_t count = rng_below(&rng, 10) == 0 ? 2 : 1;
+		struct buffer changed = {0};
+		bool is_changed = false;
+
+		for (size_t j = 0; j < count; j++)
+			is_changed |= hll_add(&hll, elements[j]);
+		CU_ASSERT_EQUAL_FATAL(
+		    hll_value_add(&old, elements, count, &changed), HLL_VALID);
+		CU_ASSERT_EQUAL_FATAL(buffer_size(&changed) > 0, is_changed);
+		if (!is_changed)
+			continue;
+		buffer_deinit(&value);
+		value = changed;
+		check_value(buffer_slice(&value));
+	}
+	CU_ASSERT_EQUAL(buffer_size(&value), HLL_BYTES_MAX);
+	buffer_deinit(&value);
+}
+
+static void
+random_runs_are_read_within_their_bounds(void)
+{
+	struct rng rng = rng_seeded(suite_seed());
+
+	for (uint64_t round = 0; round < 5000; round++) {
+		const struct slice element = slice_of(&round, sizeof(round));
+		size_t size = HLL_HEAD_BYTES + rng_below(&rng, 12);
+		uint8_t *bytes = mem_new(size);
+		const struct slice value = slice_of(bytes, size);
+		struct buffer changed = {0};
+		enum hll_form form;
+		uint64_t count;
+
+		memcpy(bytes, empty, HLL_HEAD_BYTES);
+		for (size_t i = HLL_HEAD_BYTES; i < size; i++)
+			bytes[i] = (uint8_t)rng_below(&rng, 256);
+		form = hll_open(value, &hll);
+		CU_ASSERT_EQUAL(hll_value_count(value, &count), form);
+		if (hll_value_add(&value, &element, 1, &changed) != HLL_VALID)
+			CU_ASSERT_EQUAL(buffer_size(&changed), 0);
+		/* An addition neither hides damage, nor causes it. */
+		if (buffer_size(&changed) > 0)
+			CU_ASSERT_EQUAL(
+			    hll_open(buffer_slice(&changed), &hll), form);
+		buffer_deinit(&changed);
+		mem_free(bytes);
+	}
+}
+
 static void
 other_strings_are_told(void)
 {
@@ -204,6 +284,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_merge_keeps_the_greater_of_any_two_registers),
 	    SUITE_CASE(counts_agree_on_both_sides_of_register_value_32),
 	    SUITE_CASE(runs_of_any_length_survive_the_sparse_encoding),
+	    SUITE_CASE(adding_in_place_equals_adding_unpacked),
+	    SUITE_CASE(random_runs_are_read_within_their_bounds),
 	    SUITE_CASE(other_strings_are_told),
 	};
 
