@@ -18,9 +18,10 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
 from compare.baseline import find_build
 from fairness import arrivals, bystanders
 from fairness.operations import OPERATIONS, Operation, encode_work, run_work
+from peers.client import run_commands
 from peers.cold_data import drop_pages
 from peers.report import OURS, print_table
-from peers.rows import VALUE, run_client, send_fill
+from peers.rows import VALUE, send_fill
 from peers.runs import store_data
 from peers.servers import Kvstore, Redis, Server, find_setup
 from support.clients.resp_client import encode
@@ -108,11 +109,10 @@ class Benchmark:
             with self.new_server(name, frontends, is_slow) as server, \
                     server.start():
                 server.wait_until_idle()
-                return [float(run_client(
-                    os.path.join(self.build, "tests/bench/bench_pipelines"),
-                    "-s", seed, server.port, 64, 1,
-                    int(30000 * self.options.seconds),
-                    "SET %k " + VALUE)) / 1000]
+                return [run_commands(
+                    self.build, server.port, "SET {key} " + VALUE,
+                    int(30000 * self.options.seconds), connections=64, depth=1,
+                    seed=seed).rate / 1000]
         return self.compare(measure)
 
     def run_operation(self, operation: Operation) -> dict[str, str]:

@@ -33,6 +33,7 @@ import time
 
 from load import (KEYS, cpu_seconds, make_certificate, redis_benchmark,
                   start_nginx, start_redis, start_redis_tls, wrk)
+from peers.client import run_commands
 
 BUILD = os.path.abspath(sys.argv[1] if len(sys.argv) > 1 else "build/release")
 ROUNDS = int(sys.argv[2]) if len(sys.argv) > 2 else 5
@@ -74,7 +75,7 @@ ROWS = [
 ]
 
 # redis-benchmark costs 20 us a request: one deep its own core bounds GET and
-# SET above, for every server. bench_pipelines costs a third of that.
+# SET above, for every server. bench_client costs a third of that.
 #
 # By it, over 50 connections, beside Redis that syncs: the commands
 # of a unit, and how many units at 1 and at 16 deep. All runs have the same
@@ -82,25 +83,27 @@ ROWS = [
 RELEASE = ("if redis.call('get', KEYS[1]) == ARGV[1] then "
            "return redis.call('del', KEYS[1]) else return 0 end")
 PIPELINES = [
-    ("GET, a lean client", "GET %k", 300000, 2000000),
-    ("MULTI of 3", "MULTI;SET %k x;INCR n:%k;GET %k;EXEC", 40000, 200000),
-    ("lock and release", "SET lock:%k me;EVALSHA " +
-     hashlib.sha1(RELEASE.encode()).hexdigest() + " 1 lock:%k me", 20000,
+    ("GET, a lean client", "GET {key}", 300000, 2000000),
+    ("MULTI of 3", "MULTI;SET {key} x;INCR n:{key};GET {key};EXEC", 40000,
+     200000),
+    ("lock and release", "SET lock:{key} me;EVALSHA " +
+     hashlib.sha1(RELEASE.encode()).hexdigest() + " 1 lock:{key} me", 20000,
      150000),
-    ("SET and GET", "SET %k x;GET %k", 80000, 400000),
-    ("INCR", "INCR n:%k", 80000, 600000),
-    ("APPEND", "APPEND a:%k x", 80000, 600000),
-    ("HSET", "HSET h:%k field x", 80000, 600000),
-    ("HGET", "HGET h:%k field", 300000, 2000000),
+    ("SET and GET", "SET {key} x;GET {key}", 80000, 400000),
+    ("INCR", "INCR n:{key}", 80000, 600000),
+    ("APPEND", "APPEND a:{key} x", 80000, 600000),
+    ("HSET", "HSET h:{key} field x", 80000, 600000),
+    ("HGET", "HGET h:{key} field", 300000, 2000000),
     ("HGETALL of 20", "HGETALL user", 200000, 800000),
-    ("SADD", "SADD s:%k %n", 80000, 600000),
-    ("SISMEMBER", "SISMEMBER s:%k 1-0", 300000, 2000000),
+    ("SADD", "SADD s:{key} %n", 80000, 600000),
+    ("SISMEMBER", "SISMEMBER s:{key} 1-0", 300000, 2000000),
     # What one row puts in, the next one takes out.
-    ("LPUSH", "LPUSH queue element:%d", 80000, 600000),
+    ("LPUSH", "LPUSH queue element:{number}", 80000, 600000),
     ("RPOP", "RPOP queue", 80000, 600000),
-    ("LPUSH and RPOP", "LPUSH jobs element:%d;RPOP jobs", 80000, 400000),
+    ("LPUSH and RPOP", "LPUSH jobs element:{number};RPOP jobs", 80000,
+     400000),
     ("LRANGE of 100", "LRANGE list 300 399", 100000, 200000),
-    ("ZADD", "ZADD scores %d member:%d-%n", 80000, 600000),
+    ("ZADD", "ZADD scores {number} member:{number}-%n", 80000, 600000),
     ("ZRANGE of 10", "ZRANGE ranks 500 509", 200000, 800000),
     ("ZREVRANK", "ZREVRANK ranks member:700", 300000, 2000000),
     ("ZPOPMIN", "ZPOPMIN scores", 60000, 400000),
@@ -262,7 +265,6 @@ def run_http_rows(nodes, nginx, folder, rows=HTTP_ROWS):
 
 
 def run_pipelines(node, peer):
-    program = os.path.join(BUILD, "tests", "bench", "bench_pipelines")
     results = []
     for server in node, peer:
         for command in PRESENT:
@@ -274,11 +276,9 @@ def run_pipelines(node, peer):
             for number in range(ROUNDS):
                 words = commands.replace("%n", "%d-%d" % (depth, number))
                 for server, side in zip((node, peer), sides):
-                    side.append(measure(server.pids(), lambda: float(
-                        subprocess.run(
-                            [program, str(server.port), "50", str(depth),
-                             str(units), words], check=True,
-                            capture_output=True).stdout), units))
+                    side.append(measure(server.pids(), lambda: run_commands(
+                        BUILD, server.port, words, units, depth=depth).rate,
+                        units))
             row = Row("%s, %d deep" % (name, depth), None, 50, depth, units,
                       "always", "always", goal)
             results.append((row, *sides))

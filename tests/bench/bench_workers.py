@@ -15,32 +15,31 @@ this machine's processors.
 import os
 import shutil
 import statistics
-import subprocess
 import sys
 import tempfile
 
 import bench_servers
 from bench_servers import BUILD, CORES, HALF, Node
 from load import cpu_seconds, wrk
+from peers.client import run_commands
 
 ROUNDS = int(sys.argv[2]) if len(sys.argv) > 2 else 5
 WORKERS = 1, 2, 4, 8, 16
 CONNECTIONS = 50
-PIPELINES = os.path.join(BUILD, "tests", "bench", "bench_pipelines")
 
 # Commands, how many at a time, and how many in all.
 ROWS = [
-    ("GET", "GET %k", 1, 200000),
-    ("GET, 16 deep", "GET %k", 16, 1000000),
-    ("SET", "SET %k x", 1, 80000),
-    ("SET, 16 deep", "SET %k x", 16, 400000),
+    ("GET", "GET {key}", 1, 200000),
+    ("GET, 16 deep", "GET {key}", 16, 1000000),
+    ("SET", "SET {key} x", 1, 80000),
+    ("SET, 16 deep", "SET {key} x", 16, 400000),
 ]
 HTTP_ROWS = [("HTTP PUT", "set"), ("HTTP GET", "get")]  # of what was put
 
 
 def commands(node, text, depth, count):
-    subprocess.run([PIPELINES, str(node.tcp), str(CONNECTIONS), str(depth),
-                    str(count), text], check=True, capture_output=True)
+    run_commands(BUILD, node.tcp, text, count, connections=CONNECTIONS,
+                 depth=depth)
     return count
 
 
@@ -101,7 +100,7 @@ def main():
             return
         for count in WORKERS:
             nodes[count] = start(folder, str(count), count)
-            commands(nodes[count], "SET %k x", 16, 1000000)
+            commands(nodes[count], "SET {key} x", 16, 1000000)
         print("%-14s" % "workers" + "".join("%14d" % each for each in WORKERS))
         rows = [(name, lambda node, rest=rest: commands(node, *rest))
                 for name, *rest in ROWS]

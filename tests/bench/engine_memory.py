@@ -9,34 +9,11 @@ for the group that read it first.
 import os
 import shutil
 
+from control_group import ControlGroup
+
 ROWS = ["readrandom", "readmissing", "scan100", "overwrite"]
 KEYS = 1000000
 VALUE = 1024
-
-
-class ControlGroup:
-    """A memory limit by version 1 or 2, whichever the machine has."""
-
-    def __init__(self, limit_bytes):
-        name = "kvstore-bench-%d" % os.getpid()
-        if os.path.isdir("/sys/fs/cgroup/memory"):
-            self.path = os.path.join("/sys/fs/cgroup/memory", name)
-            limit_file = "memory.limit_in_bytes"
-        else:
-            self.path = os.path.join("/sys/fs/cgroup", name)
-            limit_file = "memory.max"
-            with open("/sys/fs/cgroup/cgroup.subtree_control", "w") as file:
-                file.write("+memory")
-        os.mkdir(self.path)
-        with open(os.path.join(self.path, limit_file), "w") as file:
-            file.write(str(limit_bytes))
-
-    def enter(self):
-        with open(os.path.join(self.path, "cgroup.procs"), "w") as file:
-            file.write(str(os.getpid()))
-
-    def remove(self):
-        os.rmdir(self.path)
 
 
 def forget_pages(folder):

@@ -7,7 +7,6 @@ $(call bench_program,bench_entry_log,replicator/log)
 $(call bench_program,bench_memtable,common/engine/lsm/memtable)
 $(call bench_program,bench_messages,common/os common/base)
 $(call bench_program,bench_view,common/engine/lsm/view tests/support)
-$(call bench_program,bench_pipelines,common/os common/base)
 $(call bench_program,bench_table,common/engine/lsm/table)
 $(call bench_program,bench_transport,replicator/transport tests/support/ipc)
 
@@ -31,8 +30,7 @@ bench-servers: deps-bench
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs bench-programs
 	@./tests/bench/bench_servers.py $(BUILD)
 
-PEER_CLIENTS := $(BUILD)/tests/bench/bench_pipelines \
-    $(BUILD)/tests/bench/bench_client \
+PEER_CLIENTS := $(BUILD)/tests/bench/bench_client \
     $(BUILD)/tests/support/disk/slow_sync.so
 peer-clients: $(PEER_CLIENTS)
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Runs every row of bench_peers.py, and train_documents.py, on instrumented
-programs. Stores their counts as the compiler's profile in packaging/profile.
-Run by `make profile`.
+"""Runs the rows of bench_peers.py that have one node and no memory cap, and
+train_documents.py, on instrumented programs. Stores their counts as the
+compiler's profile in packaging/profile. Run by `make profile`.
 
     train_profile.py BUILD COMPILER INSTRUMENTED_PROGRAM...
 
@@ -41,6 +41,8 @@ def run_rows(build: str, trained: str) -> None:
         build=build, programs=trained, baseline=[], setup="typical", rounds=1,
         scale=SCALE), [])
     for row in ROWS:
+        if row.is_replicated or row.is_capped:
+            continue
         print("  TRAIN", row.name, flush=True)
         benchmark.measure_row(row._replace(
             count=row.count // 3, size=min(row.size, MILLION)))

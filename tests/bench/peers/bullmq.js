@@ -1,10 +1,11 @@
-// bullmq.js PORT JOBS CONCURRENCY: adds empty jobs with 200 bytes of data
-// to a queue, processes them in one worker, and prints the jobs done per second.
+// bullmq.js PORT JOBS CONCURRENCY [SIZE WORKERS]: adds empty jobs with 200 bytes
+// of data to a queue, processes them, and prints the jobs done per second. The
+// workers share the concurrency, and each has its own connections.
 "use strict";
 const {Queue, Worker} = require("bullmq");
 
 const BULK = 100;
-const [port, jobs, concurrency] = process.argv.slice(2).map(Number);
+const [port, jobs, concurrency, , workerCount = 1] = process.argv.slice(2).map(Number);
 const connection = {host: "127.0.0.1", port};
 
 function fail(error) {
@@ -26,18 +27,21 @@ async function addJobs() {
 }
 
 async function processJobs() {
-    const worker = new Worker("bench", async () => {},
-        {connection, concurrency, autorun: false});
+    const workers = Array.from({length: workerCount}, () => new Worker(
+        "bench", async () => {}, {connection, autorun: false,
+            concurrency: Math.round(concurrency / workerCount)})
+        .on("error", fail).on("failed", (job, error) => fail(error)));
     let done = 0;
-    worker.on("error", fail).on("failed", (job, error) => fail(error));
-    await worker.waitUntilReady();
+    await Promise.all(workers.map((worker) => worker.waitUntilReady()));
     const start = performance.now();
     await new Promise((resolve) => {
-        worker.on("completed", () => ++done === jobs && resolve());
-        worker.run().catch(fail);
+        for (const worker of workers) {
+            worker.on("completed", () => ++done === jobs && resolve());
+            worker.run().catch(fail);
+        }
     });
     console.log(Math.round(jobs * 1000 / (performance.now() - start)));
-    await worker.close();
+    await Promise.all(workers.map((worker) => worker.close()));
 }
 
 addJobs().then(processJobs).catch(fail);

@@ -3,6 +3,7 @@
 import os
 import random
 import re
+import shlex
 import subprocess
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
@@ -13,6 +14,7 @@ CONNECTIONS = 50
 DEPTH = 16
 PLACEHOLDER = re.compile(r"\{([a-z_]+)\}")
 UNLIMITED = 10 ** 11
+MILLION = 1000000
 
 
 class InvalidRun(Exception):
@@ -125,3 +127,18 @@ def run_template(build: str, port: int, template: Template,
         *([] if seconds is None else ["-t", int(seconds * 1e6)]),
         port, connections, depth, units, template.replies,
         input="".join(lines) + template.unit.decode("latin-1")).split()))
+
+
+def run_commands(build: str, port: int, text: str, units: int,
+                 keys: int = MILLION, **options: Any) -> Totals:
+    """Repeats the commands in `text`, which semicolons separate. {number} is a
+    random number below `keys`, {key} is the key with that number, and {any} is
+    another random key. {now} and {second_ago} are times in microseconds."""
+    clock = Slot("t", 16, 0, 10 ** 15)
+    return run_template(build, port, resp_template(
+        list(map(shlex.split, text.split(";"))), {
+            "number": (Slot("u", 7, 0, keys),),
+            "key": ("key:", Slot("u", 12, 0, keys)),
+            "any": ("key:", Slot("r", 12, 0, keys)),
+            "now": (clock._replace(base=MILLION),), "second_ago": (clock,)}),
+        units, **options)

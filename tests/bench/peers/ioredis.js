@@ -11,7 +11,7 @@ let next = 0;
 async function serve() {
     while (next < requests) {
         const number = next++;
-        const key = `session:${number * 7919 % keys}`;
+        const key = "session:" + String(number * 7919 % keys).padStart(7, "0");
         const session = await redis.get(key);
         if (session === null)
             throw new Error(`${key} is missing`);

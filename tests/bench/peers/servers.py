@@ -9,9 +9,10 @@ import time
 from types import SimpleNamespace
 from typing import NamedTuple
 
-from load import Peer, cpu_until_idle, free_port
+from control_group import ControlGroup
+from load import Peer, cpu_seconds, cpu_until_idle, free_port
 from peers.cold_data import list_files
-from peers.rows import InvalidRun, call
+from peers.rows import InvalidRun, Row, call
 from support.nodes.kvctl import kvctl_text
 from support.nodes.memory_sampler import allocated_bytes, anonymous_bytes
 from support.nodes.metrics import metric
@@ -45,6 +46,7 @@ class Server:
     """A server with its files in `directory`. It can be started again."""
 
     syncs_each_write = True
+    quorum_wait = ""  # a command that ends each pipeline of writes
     idle_seconds = 0.1  # without work, after which it counts as idle
 
     def __init__(self, setup: Setup, directory: str) -> None:
@@ -54,6 +56,7 @@ class Server:
         self.sync_counter = os.path.join(directory, "syncs")
         self.cleanup = contextlib.ExitStack()
         self.port = 0
+        self.group: ControlGroup | None = None
         # Further variables of kvstore, or lines of a peer's configuration.
         self.options: dict[str, str] = {}
 
@@ -67,12 +70,17 @@ class Server:
                          "SLOW_SYNC": self.sync_counter}
         with self.cleanup:
             os.sched_setaffinity(0, self.setup.server_cores)
-            self.launch(variables)
+            with self.group.entered() if self.group \
+                    else contextlib.nullcontext():
+                self.launch(variables)
             os.sched_setaffinity(0, self.setup.client_cores)
             return self.cleanup.pop_all()
 
     def launch(self, variables: dict[str, str]) -> None:
         raise NotImplementedError
+
+    def configure(self, row: Row) -> None:
+        """Sets the options that the row needs, before the start."""
 
     def pids(self) -> list[int]:
         raise NotImplementedError
@@ -121,6 +129,12 @@ class Server:
             if cores != self.setup.server_cores:
                 raise InvalidRun("process %d runs on processors %s, not %s" % (
                     pid, cores, self.setup.server_cores))
+        if self.group and not self.group.pids() >= set(self.pids()):
+            raise InvalidRun("a process runs without the memory cap")
+
+    def frontend_cpu_seconds(self) -> list[float]:
+        """Returns the CPU time of each of kvstore's frontends for RESP."""
+        return []
 
 
 def has_removed_table(pid: int) -> bool:
@@ -139,18 +153,29 @@ class Kvstore(Server):
     def launch(self, variables: dict[str, str]) -> None:
         self.node = Node(SimpleNamespace(addCleanup=self.cleanup.callback),
                          parent=self.directory)
+        self.nodes = [self.node]
         self.node.programs = self.programs
         self.node.data = self.data
         self.port = self.node.start(
             env=variables | self.options).address("tcp")[1]
         self.cleanup.callback(self.node.end)
 
+    def configure(self, row: Row) -> None:
+        if row.frontends:
+            self.options["KVSTORE_TCP_WORKERS"] = str(row.frontends)
+
     def pids(self) -> list[int]:
-        return sorted(self.node.processes())
+        return sorted(pid for node in self.nodes for pid in node.processes())
+
+    def frontend_cpu_seconds(self) -> list[float]:
+        return [cpu_seconds([worker["pid"]])
+                for worker in self.node.ask("worker list")["workers"]
+                if worker["name"].startswith("tcp")]
 
     def flush(self) -> None:
-        kvctl_text(self.node, "flush", wait=60,
-                   program=os.path.join(self.programs, "kvctl"))
+        for node in self.nodes:
+            kvctl_text(node, "flush", wait=60,
+                       program=os.path.join(self.programs, "kvctl"))
 
     def checkpoint(self) -> None:
         """Also waits until the replaced tables are freed, which delays syncs
@@ -160,15 +185,17 @@ class Kvstore(Server):
         self.node.wait_for(lambda: not any(map(has_removed_table, self.pids())))
 
     def settle(self) -> None:
-        self.node.settle()
+        for node in self.nodes:
+            node.settle()
 
     def count_work(self) -> dict[str, int]:
         return {name: int(metric(self.node, f"kvstore_{name}_total"))
                 for name in ("flushes", "compactions")}
 
     def memory_bytes(self) -> int:
-        return super().memory_bytes() + allocated_bytes(
-            self.node.ask("status")["runtime_dir"])
+        return super().memory_bytes() + sum(
+            allocated_bytes(node.ask("status")["runtime_dir"])
+            for node in self.nodes)
 
 
 class OtherServer(Server):
@@ -259,6 +286,15 @@ class Redis(OtherServer):
 class Kvrocks(OtherServer):
     def settings(self) -> dict[str, str]:
         return {"workers": "8", "rocksdb.write_options.sync": "yes"}
+
+    def configure(self, row: Row) -> None:
+        """Its default caches exceed the cap. kvstore sizes its own by the cap,
+        and does not compress."""
+        if row.is_capped:
+            self.options.update({
+                "rocksdb.block_cache_size": "128",
+                "rocksdb.write_buffer_size": "32",
+                "rocksdb.compression": "no"})
 
     def arguments(self, config: str) -> list[str]:
         return [self.program, "-c", config]

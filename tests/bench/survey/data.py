@@ -7,6 +7,7 @@ import random
 from collections.abc import Iterator
 
 from peers.client import UNLIMITED, Slot
+from peers.rows import COUNTER_SCRIPT
 from support.clients.resp_client import encode
 
 # For each size, the ranges of the number of keys, of the elements in a key, and
@@ -35,8 +36,7 @@ DAY = 86400
 
 # The counter script of a rate limiter, and the usual release of a lock.
 SCRIPTS = {
-    "counter": "local n = redis.call('INCR', KEYS[1]) "
-               "redis.call('PEXPIRE', KEYS[1], 600000) return n",
+    "counter": COUNTER_SCRIPT,
     "release": "if redis.call('GET', KEYS[1]) == ARGV[1] then "
                "return redis.call('DEL', KEYS[1]) end return 0",
     "reader": "return redis.call('GET', KEYS[1])",
