@@ -35,6 +35,7 @@ $(call unit_tests,common/engine/apply,\
     hashes/test_timed_hash \
     lists/test_list_value \
     sorted_sets/test_sorted_set_value \
+    streams/test_group_digests \
     streams/test_group_references streams/test_groups streams/test_streams \
     strings/test_chunked_value,\
     tests/support/apply)

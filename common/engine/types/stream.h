@@ -95,20 +95,6 @@ enum status stream_rank(const struct tree *tree, struct stream_id id,
 enum status stream_find_entry(const struct tree *tree, struct stream_id id,
     struct element *out, struct error *err) MUST_CHECK;
 
-struct record_position {
-	uint64_t rank; /* of the first record that is not before the key */
-	uint64_t first; /* the rank of the first element of the key's leaf */
-	bool is_found;
-	struct element record; /* if found */
-};
-
-/*
- * Finds the key of a record in a stream that exists. With `is_prefix`,
- * finds the position after all records whose keys begin with it.
- */
-enum status stream_find_record(const struct tree *tree, struct slice key,
-    bool is_prefix, struct record_position *out, struct error *err) MUST_CHECK;
-
 /*
  * Returns the number of fields of an entry; 0 if they are malformed. Each name
  * and each value is read with varint_sized_take().

@@ -2,7 +2,7 @@
 
 #include "common/base/check.h"
 #include "common/codec/integer.h"
-#include "common/engine/types/tree_record.h"
+#include "common/engine/types/record_search.h"
 
 /* A key or a payload: at most two names, an id, and a few varints. */
 struct encoded {
@@ -219,6 +219,15 @@ stream_groups_find(const struct tree *tree, struct group_record *record,
 	    : fail(err);
 }
 
+static bool
+has_prefix(const struct element *element, struct slice prefix)
+{
+	struct slice payload;
+
+	return tree_is_record(element) &&
+	    slice_starts_with(tree_record_key(element, &payload), prefix);
+}
+
 /* Finds the ranks from a key up to the end of the keys with a prefix. */
 static enum status
 find_ranks(const struct tree *tree, struct slice key, struct slice prefix,
@@ -231,6 +240,12 @@ find_ranks(const struct tree *tree, struct slice key, struct slice prefix,
 	if (tree->record_count == 0)
 		return STATUS_OK;
 	if (stream_find_record(tree, key, false, &from, err) != STATUS_OK ||
+	    (from.rest.size == 0 &&
+		tree_at(tree, from.rank, &from.record, err) != STATUS_OK))
+		return err->code;
+	/* An empty range, as in most deliveries, needs no second search. */
+	end = from;
+	if (has_prefix(&from.record, prefix) &&
 	    stream_find_record(tree, prefix, true, &end, err) != STATUS_OK)
 		return err->code;
 	*out = (struct tree_range){.from = from.rank, .end = end.rank};

@@ -3,6 +3,7 @@
 #include "common/base/attributes.h"
 #include "common/base/buffer.h"
 #include "common/codec/integer.h"
+#include "common/engine/types/stream_child.h"
 
 /* The elements of a leaf that are buffered to visit them backwards. */
 #define FEW 256
@@ -222,8 +223,11 @@ find_leaf(const struct tree *tree, struct slice *row, uint64_t *rank,
 	}
 	*row = tree->root;
 	for (uint32_t level = tree->level; level > 0; level--) {
+		const uint8_t *last = NULL;
 		struct tree_child child;
 
+		if (tree->type == VALUE_STREAM)
+			*rank -= stream_children_skip(row, *rank, &last);
 		if (!tree_child_take(row, tree->type, &child))
 			return tree_fail(err);
 		while (*rank >= child.count) {
@@ -414,8 +418,12 @@ static enum status
 visit_forwards(struct visit *visit, struct slice row, uint32_t level,
     uint64_t first, struct error *err)
 {
+	const uint8_t *last = NULL;
 	struct tree_child child;
 
+	if (visit->tree->type == VALUE_STREAM && visit->range.from > first)
+		first += stream_children_skip(
+		    &row, visit->range.from - first, &last);
 	for (; row.size > 0 && first < visit->range.end && !visit->is_over;
 	     first += child.count) {
 		if (!tree_child_take(&row, visit->tree->type, &child))

@@ -1,5 +1,6 @@
 /*
  * tree_path - the nodes from the root of a sorted set to one of its leaves.
+ * record_search.h finds those of a stream.
  *
  * A path records where the search went in each node. A change of the leaf then
  * updates its ancestors without searching them again: tree_splice_leaf().
@@ -39,7 +40,7 @@ struct tree_path {
 static inline uint32_t
 tree_step_number(const struct tree_step *step)
 {
-	return u32_load(step->chosen.data);
+	return u32_load(step->chosen.data) & ~TREE_CHILD_IS_RECORD;
 }
 
 /* Moves a step to another copy of its row. */

@@ -2,6 +2,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/codec/integer.h"
+#include "common/engine/types/stream_child.h"
 #include "common/engine/types/tree_cut.h"
 #include "common/engine/types/tree_drop.h"
 #include "common/engine/types/tree_editor.h"
@@ -335,6 +336,10 @@ pass_before(struct work *work, uint64_t *first, struct change *change,
 		left -= u32_load(rest.data + sizeof(uint32_t));
 		last = before;
 		rest = slice_of(rest.data + size, rest.size - size);
+	}
+	if (work->tree->has_records) {
+		left -= stream_children_skip(&rest, left - 1, &last);
+		before = rest.data;
 	}
 	for (; rest.size > 0; before = rest.data) {
 		/* A constant type lets the compiler specialize the decoder. */

@@ -4,6 +4,7 @@
 
 #include "common/base/array.h"
 #include "common/base/mem.h"
+#include "common/engine/types/record_search.h"
 
 struct record_edit {
 	size_t offset; /* in the row, which also orders edits by time */
@@ -14,8 +15,9 @@ struct record_edit {
 
 /* Consecutive edits that one splice applies. */
 struct run {
-	struct tree_range ranks; /* of the elements that are replaced */
-	uint64_t leaf; /* its first rank; UINT64_MAX: the run spans several */
+	struct tree_path path; /* to the leaf of the first edit */
+	struct leaf_splice splice;
+	struct record_position end; /* after the elements that are replaced */
 	struct buffer inserted;
 };
 
@@ -89,68 +91,91 @@ sort_edits(struct record_edits *edits)
 	edits->count = kept;
 }
 
-static bool
-keep_element(void *row, uint64_t rank, const struct element *element)
+/* Adds an edit of the run's leaf, after the records that lie before it. */
+static enum status
+add_to_run(const struct record_edits *edits, const struct record_edit *edit,
+    struct run *run, const struct tree *tree, struct error *err)
 {
-	stream_entry_append(
-	    row, stream_id_load(element->member.data), element->value);
-	return true;
+	struct record_position *end = &run->end;
+	const struct record_position start = *end;
+	struct element replaced;
+
+	if (record_position_advance(tree, edit->key, end, err) != STATUS_OK)
+		return err->code;
+	buffer_append(
+	    &run->inserted, start.rest.data, start.rest.size - end->rest.size);
+	run->splice.inserted += end->rank - start.rank + !edit->is_deletion;
+	if (!edit->is_deletion)
+		buffer_append_slice(&run->inserted, bytes_of(edits, edit));
+	if (end->is_found && element_take(&end->rest, VALUE_STREAM, &replaced))
+		end->rank++;
+	return STATUS_OK;
+}
+
+static enum status
+splice_leaf(struct run *run, struct ordered *value, struct error *err)
+{
+	struct leaf_splice *splice = &run->splice;
+
+	splice->removed = run->end.rank - splice->from;
+	splice->edit.removed =
+	    run->path.leaf.size - splice->edit.offset - run->end.rest.size;
+	splice->edit.inserted = buffer_slice(&run->inserted);
+	if (splice->removed + splice->inserted == 0)
+		return STATUS_OK;
+	value->tree.record_count += splice->inserted - splice->removed;
+	value->tree.has_records |= splice->inserted > 0;
+	return ordered_splice_leaf(value, &run->path, splice, err);
+}
+
+/* Extends a run that only deletes by the adjacent deletions in later leaves. */
+static enum status
+splice_leaves(const struct record_edits *edits, size_t *next,
+    const struct run *run, struct ordered *value, struct error *err)
+{
+	struct tree_splice splice = {.from = run->splice.from,
+	    .removed = run->end.rank - run->splice.from,
+	    .goes_right = run->splice.from == run->path.first};
+	struct record_position position;
+
+	for (; *next < edits->count && edits->list[*next].is_deletion;
+	     ++*next) {
+		if (stream_find_record(&value->tree, edits->list[*next].key,
+			false, &position, err) != STATUS_OK)
+			return err->code;
+		if (position.rank != splice.from + splice.removed)
+			break;
+		splice.removed += position.is_found;
+	}
+	return ordered_splice(value, &splice, err);
 }
 
 /*
- * A splice inserts into one leaf, so a run stays within it. Only adjacent
- * deletions may continue into the next one.
+ * Applies the edits from *next on that form one run, and advances *next. Which
+ * edits form a run decides how nodes are split, so it is part of the format.
  */
-static bool
-joins_run(const struct run *run, const struct record_edit *edit,
-    const struct record_position *position)
-{
-	return position->rank >= run->ranks.end &&
-	    (position->first == run->leaf ||
-		(edit->is_deletion && position->rank == run->ranks.end &&
-		    buffer_size(&run->inserted) == 0));
-}
-
-/* Applies the edits from *next on that form one run, and advances *next. */
 static enum status
 apply_run(const struct record_edits *edits, size_t *next, struct run *run,
     struct ordered *value, struct error *err)
 {
-	struct tree_splice splice = {0};
-	size_t first = *next;
+	const struct record_edit *list = edits->list;
 
-	for (; *next < edits->count; ++*next) {
-		const struct record_edit *edit = &edits->list[*next];
-		struct record_position position;
-		struct tree_range kept;
-
-		if (stream_find_record(&value->tree, edit->key, false,
-			&position, err) != STATUS_OK)
+	if (record_path_find(&value->tree, list[*next].key, &run->path,
+		&run->end, err) != STATUS_OK)
+		return err->code;
+	run->splice = (struct leaf_splice){.from = run->end.rank,
+	    .edit = {.row = run->path.leaf,
+		.offset = run->path.leaf.size - run->end.rest.size}};
+	do {
+		if (add_to_run(edits, &list[(*next)++], run, &value->tree,
+			err) != STATUS_OK)
 			return err->code;
-		if (*next == first) {
-			run->ranks.from = run->ranks.end = position.rank;
-			run->leaf = position.first;
-			splice.goes_right = position.rank == position.first;
-		} else if (!joins_run(run, edit, &position)) {
-			break;
-		}
-		kept = (struct tree_range){
-		    .from = run->ranks.end, .end = position.rank};
-		if (kept.end > kept.from &&
-		    tree_visit(&value->tree, &kept, keep_element,
-			&run->inserted, err) != STATUS_OK)
-			return err->code;
-		if (!edit->is_deletion)
-			buffer_append_slice(
-			    &run->inserted, bytes_of(edits, edit));
-		if (position.first != run->leaf)
-			run->leaf = UINT64_MAX;
-		run->ranks.end = position.rank + position.is_found;
-	}
-	splice.from = run->ranks.from;
-	splice.removed = run->ranks.end - run->ranks.from;
-	splice.inserted = buffer_slice(&run->inserted);
-	return ordered_splice(value, &splice, err);
+	} while (*next < edits->count &&
+	    record_path_covers(&run->path, list[*next].key));
+	return *next < edits->count && list[*next].is_deletion &&
+		run->splice.inserted == 0 && run->end.rest.size == 0
+	    ? splice_leaves(edits, next, run, value, err)
+	    : splice_leaf(run, value, err);
 }
 
 enum status
@@ -158,9 +183,13 @@ record_edits_flush(struct record_edits *edits, struct ordered *value,
     const struct arena_mark *mark, struct error *err)
 {
 	enum status status = STATUS_OK;
-	struct run run = {0};
 	size_t next = 0;
+	struct run run;
 
+	if (edits->count == 0)
+		return STATUS_OK;
+	/* The path is large, and each search sets it. */
+	run.inserted = (struct buffer){0};
 	sort_edits(edits);
 	while (status == STATUS_OK && next < edits->count &&
 	    value->result == GROUP_APPLIED) {

@@ -1,4 +1,5 @@
 /* Applies mutations to streams. */
+#include "common/engine/types/record_search.h"
 #include "common/engine/types/stream.h"
 
 #include "common/base/check.h"
