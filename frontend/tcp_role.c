@@ -27,7 +27,7 @@
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/commands/keys/count_cache.h"
 #include "frontend/redis/commands/keys/count_thread.h"
-#include "frontend/redis/commands/strings/summary_cache.h"
+#include "frontend/redis/commands/summary_cache.h"
 #include "frontend/core/call/tcp_shared.h"
 
 /* Replies that one turn makes for a client, if there are others. */

@@ -21,6 +21,7 @@ $(call library,frontend/redis,\
     commands/resp_bulk_mutation.c commands/resp_collections.c \
     commands/resp_commands.c commands/resp_queue.c commands/resp_results.c \
     commands/resp_staged.c commands/resp_table.c commands/subscriber_counts.c \
+    commands/summary_cache.c \
     commands/collections/resp_algebra.c commands/collections/resp_bulk.c \
     commands/collections/resp_bulk_pop.c commands/collections/resp_elements.c \
     commands/collections/resp_ordered.c commands/collections/resp_scores.c \
@@ -51,7 +52,6 @@ $(call library,frontend/redis,\
     commands/strings/resp_bits.c commands/strings/resp_conditional.c \
     commands/strings/resp_hyperloglog.c commands/strings/resp_reads.c \
     commands/strings/resp_string.c commands/strings/resp_writes.c \
-    commands/strings/summary_cache.c \
     commands/transactions/document_route.c commands/transactions/multi_route.c \
     commands/transactions/resp_slots.c \
     commands/transactions/resp_transaction.c \
@@ -100,6 +100,7 @@ $(call unit_tests,frontend/redis,\
     commands/keys/test_resp_scan \
     commands/sorted_sets/test_resp_geo \
     commands/sorted_sets/test_resp_sorted_sets \
+    commands/streams/test_delivery_size \
     commands/streams/test_resp_streams \
     commands/transactions/test_resp_transaction,\
     tests/support/memory)

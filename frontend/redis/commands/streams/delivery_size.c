@@ -1,10 +1,12 @@
 #include "frontend/redis/commands/streams/delivery_size.h"
 
 #include "common/base/arena.h"
+#include "common/codec/checksum.h"
 #include "common/engine/types/stream_groups.h"
 #include "common/engine/types/tree_splice.h"
 #include "common/engine/reader/tcp_store.h"
 #include "common/engine/reader/value_view.h"
+#include "frontend/redis/commands/summary_cache.h"
 
 /* See the definition of a size in delivery_size.h. */
 #define NODE_BYTES_DIVISOR 3U
@@ -21,6 +23,8 @@
 struct measurement {
 	const struct delivery_query *query;
 	const struct group_change *change;
+	struct summary_cache *cache; /* may be NULL */
+	uint64_t sequence; /* of the stream */
 	struct tree tree;
 	uint64_t now_ms;
 	size_t record_bytes; /* that one delivered entry writes */
@@ -109,7 +113,7 @@ visit_new_entry(void *measurement, uint64_t rank, const struct element *entry)
 }
 
 static enum status
-measure_new(struct measurement *measurement, struct error *err)
+visit_new_entries(struct measurement *measurement, struct error *err)
 {
 	const struct tree *tree = &measurement->tree;
 	struct group_record group = record_of(measurement, RECORD_GROUP);
@@ -125,11 +129,54 @@ measure_new(struct measurement *measurement, struct error *err)
 		return err->code;
 	if (range.from == range.end)
 		return STATUS_OK;
+	return tree_visit(tree, &range, visit_new_entry, measurement, err);
+}
+
+/* Has everything that visit_new_entries() depends on. */
+static struct summary_key
+cache_key_of(const struct measurement *measurement)
+{
+	const struct delivery_query *query = measurement->query;
+	const uint64_t numbers[] = {hash64(measurement->change->group),
+	    (uint64_t)measurement->change->count, measurement->record_bytes,
+	    query->allowed_bytes, query->may_be_rewound};
+
+	return (struct summary_key){.kind = SUMMARY_DELIVERY,
+	    .database = query->command->database,
+	    .key = query->command->key,
+	    .sequence = measurement->sequence,
+	    .arguments_hash = hash64(slice_of(numbers, sizeof(numbers)))};
+}
+
+/*
+ * All requests for one batch see the same stream, and so the same entries. A
+ * cached number has their count in its upper half, and their size in the lower.
+ */
+static enum status
+measure_new(struct measurement *measurement, struct error *err)
+{
+	struct delivery_size *size = &measurement->size;
+	struct summary_key key;
+	uint64_t number;
+
 	if (!has_option(measurement, GROUP_NO_ACK))
 		measurement->record_bytes =
 		    encoded_size(measurement, RECORD_PENDING) +
 		    encoded_size(measurement, RECORD_OWNED);
-	return tree_visit(tree, &range, visit_new_entry, measurement, err);
+	key = cache_key_of(measurement);
+	if (summary_cache_find(measurement->cache, &key, &number)) {
+		size->count = number >> 32;
+		size->reply_bytes = (uint32_t)number;
+		size->bytes =
+		    size->reply_bytes + size->count * measurement->record_bytes;
+		return STATUS_OK;
+	}
+	if (visit_new_entries(measurement, err) != STATUS_OK)
+		return err->code;
+	if (!size->is_cut)
+		summary_cache_add(measurement->cache, &key,
+		    size->count << 32 | size->reply_bytes);
+	return STATUS_OK;
 }
 
 /* Pending lists */
@@ -280,6 +327,7 @@ delivery_size_measure(const struct tcp_store *store,
 {
 	struct measurement measurement = {.query = query,
 	    .change = query->change,
+	    .cache = store->summaries,
 	    .now_ms = store->time(store->context).now_ms};
 	struct value_tree stream;
 	enum status status = STATUS_OK;
@@ -293,6 +341,7 @@ delivery_size_measure(const struct tcp_store *store,
 		return err->code;
 	if (!found || entry.type != VALUE_STREAM)
 		return STATUS_OK;
+	measurement.sequence = entry.sequence;
 	entry.value = arena_dup(&memory, entry.value);
 	if (value_view_open(store, &entry, &stream.view))
 		measurement.tree = *value_tree_open(&stream);

@@ -105,7 +105,9 @@ resp_string_summarize(struct resp_call *call, enum summary_kind kind,
     resp_string_summarizer *summarize)
 {
 	struct summary_cache *cache = call->store->summaries;
-	struct summary_key key = {kind, call->database, call->arguments[1], 0};
+	struct summary_key key = {.kind = kind,
+	    .database = call->database,
+	    .key = call->arguments[1]};
 	struct resp_string string;
 	struct slice value;
 	uint64_t number = 0;

@@ -14,7 +14,7 @@
 #include "common/base/slice.h"
 #include "common/engine/reader/value_view.h"
 #include "frontend/core/worker/request.h"
-#include "frontend/redis/commands/strings/summary_cache.h"
+#include "frontend/redis/commands/summary_cache.h"
 
 struct resp_call;
 

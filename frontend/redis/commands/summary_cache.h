@@ -1,15 +1,16 @@
 /*
- * summary_cache - a frontend's recent results of PFCOUNT and BITCOUNT.
+ * summary_cache - a frontend's recent results of PFCOUNT and BITCOUNT, and
+ * sizes of deliveries to consumer groups.
  *
- * Each of these reads a whole string to return one number. The number is kept
+ * Each of these reads much of a value to compute one number. The number is kept
  * with the sequence of the key, which every write of the key changes. So no
  * write has to invalidate anything. Sequences can repeat after the store has
  * been replaced, so each new view starts with an empty cache.
  *
  * Limits  The size is fixed, at 192 KiB.
  */
-#ifndef FRONTEND_REDIS_COMMANDS_STRINGS_SUMMARY_CACHE_H
-#define FRONTEND_REDIS_COMMANDS_STRINGS_SUMMARY_CACHE_H
+#ifndef FRONTEND_REDIS_COMMANDS_SUMMARY_CACHE_H
+#define FRONTEND_REDIS_COMMANDS_SUMMARY_CACHE_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,6 +23,7 @@ struct summary_cache;
 enum summary_kind {
 	SUMMARY_CARDINALITY,
 	SUMMARY_SET_BITS,
+	SUMMARY_DELIVERY,
 };
 
 struct summary_key {
@@ -29,9 +31,10 @@ struct summary_key {
 	uint8_t database;
 	struct slice key;
 	uint64_t sequence; /* of the key's committed entry */
+	uint64_t arguments_hash; /* of all else that the number depends on */
 };
 
-/* Borrows the reader through which the strings are read. */
+/* Borrows the reader through which the values are read. */
 struct summary_cache *summary_cache_create(const struct key_reader *reader);
 void summary_cache_close(struct summary_cache *cache);
 

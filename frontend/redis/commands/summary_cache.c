@@ -1,4 +1,4 @@
-#include "frontend/redis/commands/strings/summary_cache.h"
+#include "frontend/redis/commands/summary_cache.h"
 
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
@@ -8,7 +8,7 @@
 #define SLOT_COUNT 8192u
 
 struct summary_slot {
-	uint64_t hash; /* of the key, its database, the kind and the view */
+	uint64_t hash; /* of the view, and all of the key but its sequence */
 	uint64_t sequence;
 	uint64_t number;
 };
@@ -38,8 +38,9 @@ hash_key(const struct summary_cache *cache, const struct summary_key *key)
 {
 	uint64_t view = view_reader_adopted_count(cache->reader->view);
 
-	return checksum64(
-	    key->key, view << 16 | (uint64_t)key->kind << 8 | key->database);
+	return checksum64(key->key,
+		   view << 16 | (uint64_t)key->kind << 8 | key->database) ^
+	    key->arguments_hash;
 }
 
 bool
