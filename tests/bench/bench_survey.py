@@ -4,7 +4,8 @@ data. Also times the HTTP routes, the operations of the binary protocol and the
 data verbs of kvctl, beside the equivalent commands. All servers sync each
 write. README.md describes the method.
 
-The exit code is 1 if a row has failed. A failed row has no figures.
+The exit code is 1 if a row has failed. A failed row has no figures. After
+Ctrl-C, the report has the rows that were complete.
 """
 
 import argparse
@@ -170,11 +171,17 @@ def run_survey(options: argparse.Namespace,
                    survey.benchmark.builds[OURS]))
     print(heading, flush=True)
     measured = []
-    for number, group in enumerate(groups, 1):
+    for number, group in enumerate(groups):
         if sys.stderr.isatty():
-            print("\033[K%d/%d %s" % (number, len(groups), group[0].name),
+            print("\033[K%d/%d %s" % (number + 1, len(groups), group[0].name),
                   end="\r", file=sys.stderr)
-        measured += survey.measure_group(group)
+        try:
+            measured += survey.measure_group(group)
+        except KeyboardInterrupt:
+            survey.failures["part " + options.part] = (
+                "interrupted; %d rows were NOT RUN" %
+                sum(map(len, groups[number:])))
+            break
     if options.results:
         with open(options.results, "w") as file:
             json.dump({"heading": heading, "rows": measured,
