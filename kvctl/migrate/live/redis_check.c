@@ -119,8 +119,8 @@ read_copy(const struct live_import *live, const char *path)
 		    import_contents_json(&contents)));
 	else
 		import_contents_print(&contents);
-	(void)import_report_losses(kvctl, &contents);
-	return counts.wrong > 0 ? EXIT_REFUSED : EXIT_DONE;
+	code = import_report_losses(kvctl, &contents);
+	return counts.wrong > 0 ? EXIT_REFUSED : code;
 }
 
 enum exit_code

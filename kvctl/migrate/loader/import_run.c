@@ -471,11 +471,8 @@ import_report_losses(
 	if (import_contents_check_losses(contents,
 		kvctl->arguments->options[OPTION_SKIP], &err) == STATUS_OK)
 		return EXIT_DONE;
-	if (!import_is_check(kvctl))
-		return kvctl_say(
-		    EXIT_REFUSED, "the import is incomplete: %s", err.text);
-	kvctl_note("%s", err.text);
-	return EXIT_DONE;
+	return kvctl_say(EXIT_REFUSED, "the import %s incomplete: %s",
+	    import_is_check(kvctl) ? "would be" : "is", err.text);
 }
 
 /* Names what the options have left out, and what the file may not mean. */
