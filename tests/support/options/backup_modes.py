@@ -182,7 +182,7 @@ class Rivals(Target):
             write_table(connect(self, node.address("tcp")), node, key)
             self.back_up(node, PREFIX)
             node.end()
-        self.values["history"] = re.findall(r"--history (\S+)", self.kvctl(
+        self.values["history"] = re.findall(r"history (\w+),", self.kvctl(
             "backup restore {target} new", code=2))[0]
 
 
