@@ -31,6 +31,13 @@ rng_next(struct rng *rng)
 	return z ^ (z >> 31);
 }
 
+/* Returns another generator, whose use does not affect this one. */
+static inline struct rng
+rng_split(struct rng *rng)
+{
+	return rng_seeded(rng_next(rng));
+}
+
 /* A number below `limit`, which is greater than 0. */
 static inline uint64_t
 rng_below(struct rng *rng, uint64_t limit)

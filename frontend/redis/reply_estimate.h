@@ -20,4 +20,8 @@ struct resp_transaction;
 bool reply_estimate_is_huge(
     const struct resp_call *call, struct resp_transaction *transaction);
 
+/* Returns true if a key of the MULTI has a value in several entries. */
+bool reply_estimate_has_large_value(
+    const struct resp_call *call, struct resp_transaction *transaction);
+
 #endif

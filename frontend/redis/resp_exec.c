@@ -15,9 +15,11 @@
 #include "frontend/redis/commands/transactions/resp_transaction.h"
 #include "frontend/redis/commands/transactions/resp_watch.h"
 #include "common/protocols/resp/resp_writer.h"
+#include "frontend/redis/reply_estimate.h"
 #include "frontend/redis/resp_drain.h"
 #include "frontend/redis/resp_preflight.h"
 #include "frontend/redis/resp_pipeline.h"
+#include "frontend/redis/resp_route.h"
 #include "frontend/redis/script_client/script_client.h"
 #include "frontend/redis/search/search_queries.h"
 #include "frontend/redis/server/cursor_writer.h"
@@ -120,16 +122,22 @@ refuse_exec(struct request *request, const struct error *err)
 
 /* The read route */
 
+static bool
+has_effects(const struct resp_transaction *transaction)
+{
+	return resp_transaction_facts(transaction)->writes ||
+	    resp_transaction_has_local_commands(transaction) ||
+	    resp_transaction_publishes(transaction);
+}
+
 /* A scan of all keys could evict its own pages, and start over forever. */
 bool
 resp_exec_is_repeatable(const struct resp *resp)
 {
 	const struct resp_transaction *transaction = resp->client.transaction;
-	const struct multi_facts *facts = resp_transaction_facts(transaction);
 
-	return !facts->writes && !facts->scans_keys &&
-	    !resp_transaction_has_local_commands(transaction) &&
-	    !resp_transaction_publishes(transaction);
+	return !has_effects(transaction) &&
+	    !resp_transaction_facts(transaction)->scans_keys;
 }
 
 struct owner_check {
@@ -203,32 +211,53 @@ run_commands(struct resp *resp, struct request *request)
 	return ANSWER_REPLIED;
 }
 
+/* Runs a MULTI that cannot start over after a wait for the disk. */
+static enum answer
+run_once(struct resp *resp, struct request *request, bool may_be_cold)
+{
+	struct cold_reads *cold = resp->tcp->front->cold;
+	enum answer answer;
+
+	if (may_be_cold && resp_can_offload(resp->session))
+		return ANSWER_WRITES;
+	cold_reads_let_wait(cold, true);
+	answer = run_commands(resp, request);
+	cold_reads_let_wait(cold, false);
+	return answer;
+}
+
 static enum answer
 run_read(struct resp *resp, struct request *request, struct multi_facts *facts)
 {
 	struct cold_reads *cold = resp->tcp->front->cold;
+	bool runs_once = has_effects(resp->client.transaction);
 	enum answer answer;
 	struct error err;
 
 	/* Otherwise the commands find out themselves what they miss. */
-	if (!resp_exec_is_repeatable(resp) && !has_keys_in_memory(resp))
+	if (runs_once && !has_keys_in_memory(resp))
 		return ANSWER_WAITS;
 	if (check_owner(resp, &err) != STATUS_OK)
 		return refuse_exec(request, &err);
 	facts->stores_cursor = cursor_writer_would_store(resp);
-	facts->counts_many_keys = counts_many_keys(resp, facts);
+	facts->is_slow_read = counts_many_keys(resp, facts);
 	if (multi_route_choose(facts).route != ROUTE_READ)
 		return ANSWER_WRITES;
-	if (!resp_exec_is_repeatable(resp)) {
-		cold_reads_let_wait(cold, true);
-		answer = run_commands(resp, request);
-		cold_reads_let_wait(cold, false);
-		return answer;
-	}
+	if (runs_once)
+		return run_once(resp, request,
+		    facts->scans_keys ||
+			reply_estimate_has_large_value(
+			    &resp->call, resp->client.transaction));
 	answer = run_commands(resp, request);
 	if (!cold_reads_miss(cold))
 		return answer;
 	resp_take_back(&resp->call, request->mark);
+	if (!resp_exec_is_repeatable(resp)) {
+		cold_reads_pass(cold);
+		return run_once(resp, request, true);
+	}
+	/* A command with many keys has stopped at its first miss. */
+	(void)has_keys_in_memory(resp);
 	return ANSWER_WAITS;
 }
 
@@ -393,7 +422,7 @@ resp_exec_run(struct resp *resp, struct request *request, bool is_among_scripts)
 		return run_read(resp, request, &facts);
 	}
 	facts.stores_cursor = !facts.writes && cursor_writer_would_store(resp);
-	facts.counts_many_keys = !facts.writes && !facts.stores_cursor;
+	facts.is_slow_read = !facts.writes && !facts.stores_cursor;
 	chosen = multi_route_choose(&facts);
 	if (chosen.route == ROUTE_WRITE) {
 		if (front_refresh(resp->tcp->front, &err) != STATUS_OK)

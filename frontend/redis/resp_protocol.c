@@ -180,6 +180,7 @@ end_command(struct resp *resp)
 		release_command_state(resp);
 	resp->spent_ns = 0;
 	resp->will_wait = false;
+	resp_draws_end_request(&resp->client.draws);
 }
 
 /* The request has its reply: what is wrong counts, even if nobody hears it. */
@@ -438,8 +439,10 @@ resp_answer(struct session *session, struct request *request)
 	}
 	if (UNLIKELY(resp_deferred_has_parts(&resp->deferred)))
 		answer = resp_deferred_finish(&resp->call, request, answer);
-	if (UNLIKELY(answer > ANSWER_DENIED))
+	if (UNLIKELY(answer > ANSWER_DENIED)) {
+		resp_draws_rewind(&resp->client.draws);
 		return answer;
+	}
 	/* One that changes the session runs just once, and replies briefly. */
 	if (request->class == REQUEST_LOCAL && answer == ANSWER_REPLIED &&
 	    buffer_size(request->out) - request->mark <= LOCAL_REPLY_BYTES_MAX)
@@ -470,6 +473,7 @@ resp_try_out(struct session *session, struct request *request)
 	call->may_move = call->is_published = true;
 	answer = run_watched(resp, session, request);
 	call->is_published = false;
+	resp_draws_rewind(&resp->client.draws);
 	tcp_forget_failure(resp->tcp);
 	if (tcp_task_has_begun(&resp->task))
 		tcp_task_deinit(&resp->task);
@@ -760,20 +764,20 @@ static const struct queued_read_protocol queued_reads = {
     .on_reply = resp_queued_on_reply,
 };
 
-#define REDIS_PROTOCOL(open_it, parse_it, answer_it, reply_it)              \
-	{                                                                   \
-		.metric = METRIC_PROTOCOL_RESP, .logs_in_once = true,       \
-		.open = open_it, .close = resp_close, .parse = parse_it,    \
-		.answer = answer_it, .fail = resp_fail, .reply = reply_it,  \
-		.refuse = resp_refuse_client, .ask_ahead = resp_ask_ahead,  \
-		.describe = resp_describe, .on_room = resp_on_room,         \
-		.describe_call = resp_describe_call,                        \
-		.on_gone = waiters_on_gone, .resubmit = resp_exec_resubmit, \
-		.is_new = resp_stop_is_new, .reroute = resp_drain_reroute,  \
-		.is_in_transaction = resp_stop_is_in_transaction,           \
-		.is_watching = resp_stop_is_watching,                       \
-		.progress = resp_progress, .code = resp_code,               \
-		.queued_reads = &queued_reads,                              \
+#define REDIS_PROTOCOL(open_it, parse_it, answer_it, reply_it)                \
+	{                                                                     \
+		.metric = METRIC_PROTOCOL_RESP, .logs_in_once = true,         \
+		.open = open_it, .close = resp_close, .parse = parse_it,      \
+		.answer = answer_it, .fail = resp_fail, .reply = reply_it,    \
+		.refuse = resp_refuse_client, .ask_ahead = resp_ask_ahead,    \
+		.can_offload = resp_can_offload, .describe = resp_describe,   \
+		.on_room = resp_on_room, .describe_call = resp_describe_call, \
+		.on_gone = waiters_on_gone, .resubmit = resp_exec_resubmit,   \
+		.is_new = resp_stop_is_new, .reroute = resp_drain_reroute,    \
+		.is_in_transaction = resp_stop_is_in_transaction,             \
+		.is_watching = resp_stop_is_watching,                         \
+		.progress = resp_progress, .code = resp_code,                 \
+		.queued_reads = &queued_reads,                                \
 	}
 
 const struct session_protocol redis_protocol =

@@ -20,6 +20,7 @@
 
 /* Precedes the commands, which are encoded like those of a MULTI. */
 struct header {
+	struct resp_draws draws; /* as in its trial */
 	uint32_t count; /* of commands */
 	uint16_t row;
 	uint8_t database;
@@ -84,6 +85,7 @@ resp_queued_encode(
 	const struct resp_transaction *transaction = resp->client.transaction;
 	const struct resp_call *call = &resp->call;
 	const struct header header = {
+	    .draws = resp->client.draws,
 	    .count =
 		transaction != NULL ? resp_transaction_count(transaction) : 1,
 	    .row = (uint16_t)resp_number(call->command),
@@ -93,6 +95,7 @@ resp_queued_encode(
 	const struct resp_pending pending = {.row = header.row};
 
 	memcpy(request->write.note, &pending, sizeof(pending));
+	resp_draws_end_request(&resp->client.draws);
 	if (resp->tracker != NULL)
 		tracker_answered(resp, request, ANSWER_QUEUED);
 	buffer_append(out, &header, sizeof(header));
@@ -149,6 +152,7 @@ run_commands(struct resp *resp, const struct queued_read *read,
 		read->out == resp->deferred.output ? &resp->deferred : NULL,
 	};
 
+	client.draws = header->draws;
 	client.is_resp3 = header->is_resp3;
 	client.muting = RESP_SPEAKS;
 	tcp->reader.view = read->reader;

@@ -20,6 +20,7 @@
 #include "frontend/redis/server/resp_state.h"
 #include "frontend/redis/commands/streams/delivery_budget.h"
 #include "frontend/core/call/tcp_ahead.h"
+#include "frontend/write_client/write_client.h"
 
 /* A larger MULTI goes to a script worker only if it needs one. */
 #define MULTI_BYTES_SMALL (256u << 10)
@@ -65,6 +66,31 @@ fits_worker_reply(const struct resp *resp)
 
 	return front_refresh(resp->tcp->front, &ignored) == STATUS_OK &&
 	    !reply_estimate_is_huge(&resp->call, resp->client.transaction);
+}
+
+bool
+resp_can_offload(struct session *session)
+{
+	const struct resp *resp = session->protocol_state;
+	const struct resp_command *command = resp->call.command;
+	const struct front *front = session->front;
+
+	/* The transaction route needs what writes need, such as a leader. */
+	if (command == NULL || !write_client_is_open(front->write_client) ||
+	    write_status_refuses(front->write_status, loop_now_ms(front->loop)))
+		return false;
+	if (resp->is_in_multi) {
+		const struct multi_facts *facts =
+		    resp_transaction_facts(resp->client.transaction);
+
+		return !facts->writes && !facts->has_queries &&
+		    fits_worker_reply(resp);
+	}
+	return command->route == ROUTE_READ && resp_is_for_scripts(command) &&
+	    resp_names_keys(command) &&
+	    ((command->flags & CMD_BLOCKING) == 0 ||
+		resp_lacks_block_option(&resp->call)) &&
+	    fits_worker_reply(resp);
 }
 
 bool

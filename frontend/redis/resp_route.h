@@ -12,11 +12,11 @@
  *                transactions.
  *
  * The command's row names the route. The router overrides it in three cases,
- * all towards the transaction route: the work turns out to be unbounded, the
- * command is pipelined with scripts and can share their commit, or a full store
- * refuses a write that may drain a queue (resp_drain.h). A MULTI takes one
- * route as a whole (commands/multi_route.h). Other commands, such as PING or
- * CLIENT, run in the frontend at once.
+ * all towards the transaction route: the work turns out to be unbounded or to
+ * wait for the disk many times, the command is pipelined with scripts and can
+ * share their commit, or a full store refuses a write that may drain a queue
+ * (resp_drain.h). A MULTI takes one route as a whole (commands/multi_route.h).
+ * Other commands, such as PING or CLIENT, run in the frontend at once.
  */
 #ifndef FRONTEND_REDIS_RESP_ROUTE_H
 #define FRONTEND_REDIS_RESP_ROUTE_H
@@ -25,6 +25,7 @@
 
 struct resp;
 struct resp_call;
+struct session;
 
 /* Returns true for XREAD or XREADGROUP without BLOCK: it can be pipelined. */
 bool resp_lacks_block_option(const struct resp_call *call);
@@ -35,6 +36,9 @@ bool resp_lacks_block_option(const struct resp_call *call);
  */
 bool
 resp_joins_transactions(const struct resp *resp, const struct request *request);
+
+/* Returns true if a script worker can answer the current read instead. */
+bool resp_can_offload(struct session *session);
 
 /* Runs the client's current command, which has passed the permission check. */
 enum answer resp_route(struct resp *resp, struct request *request);

@@ -247,13 +247,14 @@ reads_size(void *context, unsigned database, uint64_t *keys)
 	return !correction.has_failed;
 }
 
-static void
-reads_random_place(void *context, unsigned database, struct buffer *out)
+static bool
+reads_random_key(
+    void *context, unsigned database, uint64_t random, struct buffer *out)
 {
 	const struct overlay *overlay = context;
 
-	overlay->snapshot.random_place(
-	    overlay->snapshot.context, database, out);
+	return overlay->snapshot.random_key(
+	    overlay->snapshot.context, database, random, out);
 }
 
 /* After a range deletion samples of the snapshot would be wrong. */
@@ -313,7 +314,7 @@ overlay_reads(struct overlay *overlay)
 	    .scan = reads_scan,
 	    .count = reads_count,
 	    .size = reads_size,
-	    .random_place = reads_random_place,
+	    .random_key = reads_random_key,
 	    .estimate = reads_estimate,
 	    .time = reads_time,
 	    .slots = reads_slots,

@@ -2,9 +2,12 @@
 
 #include "common/base/buffer.h"
 #include "common/engine/lsm/view/view_reader.h"
+#include "common/engine/lsm/view/view_sample.h"
 #include "common/engine/lsm/view/view_scan.h"
-#include "common/os/random.h"
 #include "common/engine/shard/slot_table.h"
+
+/* These find a key 998 times in 1,000 if a twentieth of the entries are keys. */
+#define RANDOM_KEY_SAMPLES 128u
 
 void
 key_reader_deinit(struct key_reader *reader)
@@ -167,30 +170,34 @@ key_reader_strip(
 	return key_space_strip(&spaces, database, stored);
 }
 
-void
-key_reader_random_place(
-    struct key_reader *reader, unsigned database, struct buffer *out)
+static bool
+keep_key(void *key, const struct entry *entry)
+{
+	buffer_append_slice(key, entry->key);
+	return false;
+}
+
+bool
+key_reader_random_key(struct key_reader *reader, unsigned database,
+    uint64_t random, struct buffer *out)
 {
 	struct key_spaces spaces = view_reader_spaces(reader->view);
+	struct key_estimate estimate = {.drawn = random};
 	const struct key_range all = {0};
-	struct buffer place = {0};
+	struct buffer stored = {0};
+	const struct view_sample_visitor visitor = {keep_key, &stored};
 	struct key_range placed;
-	uint64_t random;
 
 	arena_clear(&reader->memory);
 	if (!key_space_range(&spaces, database, &all, &reader->memory, &placed))
-		return;
-	random_fill(&random, sizeof(random));
-	view_reader_random_place(
-	    reader->view, placed.start, placed.end, random, &place);
-	/*
-	 * In a table shared with other key spaces, the key may be out of range.
-	 */
-	if (slice_compare(buffer_slice(&place), placed.start) >= 0 &&
-	    slice_compare(buffer_slice(&place), placed.end) < 0)
+		return true;
+	view_reader_sample(reader->view, placed.start, placed.end,
+	    RANDOM_KEY_SAMPLES, &estimate, &visitor);
+	if (buffer_size(&stored) > 0)
 		buffer_append_slice(out,
-		    key_space_strip(&spaces, database, buffer_slice(&place)));
-	buffer_deinit(&place);
+		    key_space_strip(&spaces, database, buffer_slice(&stored)));
+	buffer_deinit(&stored);
+	return estimate.entries == 0 || estimate.drawn != random;
 }
 
 void

@@ -91,9 +91,9 @@ enum status key_reader_scan(struct key_reader *reader, unsigned database,
 struct slice key_reader_strip(
     const struct key_reader *reader, unsigned database, struct slice stored);
 
-/* Appends a key from which on to look for one at random; nothing: the first. */
-void key_reader_random_place(
-    struct key_reader *reader, unsigned database, struct buffer *out);
+/* See `random_key` in tcp_store.h. */
+bool key_reader_random_key(struct key_reader *reader, unsigned database,
+    uint64_t random, struct buffer *out);
 
 /* Adds `count` samples of the database to the estimate: see view_sample(). */
 void key_reader_estimate(struct key_reader *reader, unsigned database,

@@ -194,12 +194,11 @@ reader_count(void *context, const struct tcp_range *range,
 	return STATUS_OK;
 }
 
-static void
-reader_random_place(void *context, unsigned database, struct buffer *out)
+static bool
+reader_random_key(
+    void *context, unsigned database, uint64_t random, struct buffer *out)
 {
-	struct key_reader *reader = context;
-
-	key_reader_random_place(reader, database, out);
+	return key_reader_random_key(context, database, random, out);
 }
 
 static void
@@ -258,7 +257,7 @@ tcp_reader_store(struct key_reader *reader)
 	    .prefetch = reader_prefetch,
 	    .scan = reader_scan,
 	    .count = reader_count,
-	    .random_place = reader_random_place,
+	    .random_key = reader_random_key,
 	    .estimate = reader_estimate,
 	    .time = reader_time,
 	    .slots = reader_slots,

@@ -105,11 +105,11 @@ struct tcp_store {
 	bool (*size)(void *context, unsigned database, uint64_t *keys);
 
 	/*
-	 * Appends a key from which on to look for one at random, or nothing:
-	 * from the first on.
+	 * Appends the stored key that `random` selects, or nothing if samples
+	 * find none. Returns false if it needs pages that are not in memory.
 	 */
-	void (*random_place)(
-	    void *context, unsigned database, struct buffer *out);
+	bool (*random_key)(void *context, unsigned database, uint64_t random,
+	    struct buffer *out);
 
 	/*
 	 * Sets estimate->entries, and adds up to `count` samples of the

@@ -147,6 +147,12 @@ struct session_protocol {
 	    struct session *session, const struct request *request);
 
 	/*
+	 * Returns true if this read, run as a write, goes to a worker that may
+	 * wait for the disk. NULL if none does.
+	 */
+	bool (*can_offload)(struct session *session);
+
+	/*
 	 * The parsed request waits: the input that it lies in may move. NULL
 	 * where parsing it again is all there is to do.
 	 */

@@ -214,7 +214,8 @@ deny(struct session *session, struct request *request)
 
 /*
  * Makes the request wait for the disk in `state`. If it has waited repeatedly,
- * because its pages keep being evicted, it runs with blocking reads instead.
+ * because each page leads to another or they keep being evicted, it runs with
+ * blocking reads instead: in another worker if it can.
  */
 static bool
 wait_for_disk(
@@ -227,6 +228,10 @@ wait_for_disk(
 
 	if (cold_reads_await(cold, &session->cold, place))
 		return session_hold(session, state);
+	if (request->class == REQUEST_READ && !request->is_long &&
+	    session->protocol->can_offload != NULL &&
+	    session->protocol->can_offload(session))
+		request->class = REQUEST_WRITE;
 	cold_reads_let_wait(cold, true);
 	goes_on = request->class == REQUEST_WRITE ? run_write(session, request)
 						  : run_read(session, request);

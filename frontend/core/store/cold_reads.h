@@ -25,7 +25,7 @@
 #include "common/engine/command/batch.h"
 
 #define COLD_THREADS 32u
-/* After this many waits, a request reads on the loop's thread, blocking. */
+/* After this many waits without progress, a request's lookups may block. */
 #define COLD_WAITS_MAX 16u
 
 /*

@@ -22,6 +22,7 @@
 #include "common/base/status.h"
 #include "common/protocols/binary/consistency.h"
 #include "frontend/core/call/tcp_call.h"
+#include "frontend/redis/commands/resp_draws.h"
 #include "frontend/redis/commands/turn_work.h"
 #include "common/protocols/resp/redis_version.h"
 
@@ -74,6 +75,7 @@ struct resp_session {
 	struct buffer library_name; /* CLIENT SETINFO; RESET keeps both */
 	struct buffer library_version;
 	struct turn_work work;
+	struct resp_draws draws;
 };
 
 /* Whether the reply to the request at hand is not wanted. */

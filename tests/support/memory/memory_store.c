@@ -391,12 +391,15 @@ read_count(void *context, const struct tcp_range *range,
 }
 
 /* All keys are few enough to be gone through. */
-static void
-read_random_place(void *context, unsigned database, struct buffer *out)
+static bool
+read_random_key(
+    void *context, unsigned database, uint64_t random, struct buffer *out)
 {
 	(void)context;
 	(void)database;
+	(void)random;
 	(void)out;
+	return true;
 }
 
 /* Pretends that each entry is a key, and that every other key expires. */
@@ -432,7 +435,7 @@ memory_store_reads(struct memory_store *store)
 	    .ask = read_get,
 	    .scan = read_scan,
 	    .count = read_count,
-	    .random_place = read_random_place,
+	    .random_key = read_random_key,
 	    .estimate = read_estimate,
 	    .time = read_time,
 	};

@@ -377,23 +377,6 @@ seek_index_find(const struct seek_index *index, struct slice key,
 }
 
 enum status
-seek_index_key(const struct seek_index *index, uint64_t block,
-    struct buffer *out, struct error *err)
-{
-	struct table_section *separators = index->separators;
-	uint64_t offset = (block - 1) * TABLE_SEPARATOR_BYTES;
-	struct slice separator;
-
-	CHECK(block > 0 && block <= separator_count(index));
-	if (separator_key(index, separators->data + offset, &separator, err) !=
-	    STATUS_OK)
-		return err->code;
-	buffer_append(out, index->keys->data, index->common_prefix_size);
-	buffer_append_slice(out, separator);
-	return STATUS_OK;
-}
-
-enum status
 seek_index_compare(const struct seek_index *index, uint64_t number,
     struct slice key, int *order, struct error *err)
 {

@@ -64,10 +64,6 @@ struct seek_range {
 	uint64_t guess; /* the place, more or less */
 };
 
-/* Appends the unverified separator before block `block`, which is not 0. */
-enum status seek_index_key(const struct seek_index *index, uint64_t block,
-    struct buffer *out, struct error *err) MUST_CHECK;
-
 /*
  * Sets *order to <0, 0 or >0 as the separator after block `number` is to `key`.
  * Verifies the bytes that it compares.

@@ -125,6 +125,38 @@ table_reader_expect(struct table_reader *reader, struct table_pin *pin,
 }
 
 enum status
+table_reader_expect_section(struct table_reader *reader, struct table_pin *pin,
+    enum table_section_id id, uint64_t offset, uint64_t size, bool is_due,
+    struct error *err)
+{
+	struct table_section *section = &reader->sections[id];
+
+	size = u64_min(size, u64_excess(section->size, offset));
+	if (size == 0 ||
+	    (!is_due && table_section_is_touched(section, offset) &&
+		table_section_is_touched(section, offset + size - 1)))
+		return STATUS_OK;
+	if ((is_due || pin->misses != NULL) &&
+	    table_reader_expect(
+		reader, pin, section->offset + offset, size, err) != STATUS_OK)
+		return err->code;
+	table_section_touch(section, offset, size);
+	return STATUS_OK;
+}
+
+/* The kernel may have read some blocks ahead, but not their checksums. */
+static enum status
+expect_checksums(struct table_reader *reader, struct table_pin *pin,
+    uint64_t start, struct error *err)
+{
+	uint64_t offset = start / TABLE_PIECE_BYTES * TABLE_CHECKSUM_BYTES;
+
+	/* A whole piece counts as read, and may lie in two pages. */
+	return table_reader_expect_section(reader, pin, TABLE_SECTION_PAGE_SUMS,
+	    offset - offset % TABLE_PIECE_BYTES, TABLE_PIECE_BYTES, false, err);
+}
+
+enum status
 table_reader_expect_index(
     struct table_reader *reader, struct table_pin *pin, struct error *err)
 {
@@ -180,7 +212,8 @@ table_reader_get_cold(struct table_reader *reader, uint64_t offset,
 	size = (size_t)(end - start);
 	*is_read = false;
 	if (pin->misses != NULL &&
-	    table_reader_expect(reader, pin, start, size, err) != STATUS_OK)
+	    (table_reader_expect(reader, pin, start, size, err) != STATUS_OK ||
+		expect_checksums(reader, pin, start, err) != STATUS_OK))
 		return err->code;
 	if (!is_cold(reader, start, size) || !open_file(reader))
 		return STATUS_OK;

@@ -96,17 +96,6 @@ skips_value(const struct lookup_call *call)
 	    !value_type_has_header(call->out->type);
 }
 
-/* Before a read of a section: STATUS_COLD if the bytes are not in memory. */
-static enum status
-expect_bytes(const struct lookup_call *call, struct table_section *section,
-    uint64_t offset, uint64_t size, bool is_due, struct error *err)
-{
-	if (!is_due && table_section_is_touched(section, offset) &&
-	    table_section_is_touched(section, offset + size - 1))
-		return STATUS_OK;
-	return touch_piece(call, section, offset, size, err);
-}
-
 /* Copies the pin's part of a mapped value, and verifies its pages. */
 static enum status
 copy_part(const struct lookup_call *call, struct error *err)
@@ -121,11 +110,11 @@ copy_part(const struct lookup_call *call, struct error *err)
 	uint64_t count = table_piece_count(offset + part->size) - first;
 	bool is_due = table_reader_is_due(reader);
 
-	if (expect_bytes(call, blocks, offset, part->size, is_due, err) !=
-		STATUS_OK ||
-	    expect_bytes(call, &reader->sections[TABLE_SECTION_PAGE_SUMS],
-		first * TABLE_CHECKSUM_BYTES, count * TABLE_CHECKSUM_BYTES,
-		is_due, err) != STATUS_OK)
+	if (table_reader_expect_section(reader, call->pin, TABLE_SECTION_BLOCKS,
+		offset, part->size, is_due, err) != STATUS_OK ||
+	    table_reader_expect_section(reader, call->pin,
+		TABLE_SECTION_PAGE_SUMS, first * TABLE_CHECKSUM_BYTES,
+		count * TABLE_CHECKSUM_BYTES, is_due, err) != STATUS_OK)
 		return err->code;
 	memcpy(part->out, bytes, part->size);
 	/* The damage of a page may be in a neighbor, or in its checksum. */
@@ -206,15 +195,15 @@ match_at_offset(
 			return match_verified(call);
 	}
 	table_reader_fetch(reader, bytes);
-	if (table_reader_crosses(offset, reader->entry_bytes) &&
-	    table_reader_is_due(reader) &&
-	    table_reader_expect(reader, call->pin, offset, reader->entry_bytes,
-		err) != STATUS_OK)
-		return err->code;
 	if (UNLIKELY(!table_section_is_touched(blocks, offset)) &&
 	    !touch_window(call, offset) &&
 	    touch_piece(call, blocks, offset, reader->entry_bytes, err) !=
 		STATUS_OK)
+		return err->code;
+	if (table_reader_crosses(offset, reader->entry_bytes) &&
+	    table_reader_expect_section(reader, call->pin, TABLE_SECTION_BLOCKS,
+		offset, reader->entry_bytes, table_reader_is_due(reader),
+		err) != STATUS_OK)
 		return err->code;
 	if (size > TABLE_BLOCK_RAW_BYTES_MAX)
 		size = TABLE_BLOCK_RAW_BYTES_MAX;
@@ -222,9 +211,9 @@ match_at_offset(
 		return error_set(
 		    err, STATUS_CORRUPT, "malformed entry at %" PRIu64, offset);
 	if (next > reader->entry_bytes && table_reader_crosses(offset, next) &&
-	    !skips_value(call) && table_reader_is_due(reader) &&
-	    table_reader_expect(reader, call->pin, offset, next, err) !=
-		STATUS_OK)
+	    !skips_value(call) &&
+	    table_reader_expect_section(reader, call->pin, TABLE_SECTION_BLOCKS,
+		offset, next, table_reader_is_due(reader), err) != STATUS_OK)
 		return err->code;
 	return match_mapped(call, bytes, err);
 }

@@ -319,24 +319,6 @@ table_reader_rank(struct table_reader *reader, struct slice key, uint64_t *out,
 	return STATUS_OK;
 }
 
-enum status
-table_reader_key_at(struct table_reader *reader, uint64_t rank,
-    struct buffer *out, struct error *err)
-{
-	uint64_t block = (uint64_t)((double)rank /
-	    (double)reader->summary.entry_count * (double)reader->block_count);
-
-	if (rank == 0 || block == 0)
-		return STATUS_OK;
-	if (block >= reader->block_count)
-		block = reader->block_count - 1;
-	return block == 0 ||
-		seek_index_key(&reader->seek_index, block, out, err) ==
-		    STATUS_OK
-	    ? STATUS_OK
-	    : table_reader_wrap(reader, err);
-}
-
 uint64_t
 table_reader_block_offset(const struct table_reader *reader, uint64_t number)
 {

@@ -115,10 +115,6 @@ enum status table_reader_entry_at(struct table_reader *reader, double share,
 enum status table_reader_rank(struct table_reader *reader, struct slice key,
     uint64_t *out, struct error *err) MUST_CHECK;
 
-/* Appends a key behind about so many of its entries, or nothing: the first. */
-enum status table_reader_key_at(struct table_reader *reader, uint64_t rank,
-    struct buffer *out, struct error *err) MUST_CHECK;
-
 /*
  * Finds the entry that `random` selects among all entries. Its value is not
  * read: see `unverified_in`. The entry is borrowed, and fails, like the result

@@ -162,6 +162,14 @@ enum status
 table_reader_expect(struct table_reader *reader, struct table_pin *pin,
     uint64_t offset, uint64_t size, struct error *err) MUST_CHECK;
 
+/*
+ * The same for bytes of a section, which then count as read. Those that were
+ * read before are checked only if `is_due`.
+ */
+enum status table_reader_expect_section(struct table_reader *reader,
+    struct table_pin *pin, enum table_section_id id, uint64_t offset,
+    uint64_t size, bool is_due, struct error *err) MUST_CHECK;
+
 /* The same of all that leads from keys to blocks, until it is there. */
 enum status table_reader_expect_index(struct table_reader *reader,
     struct table_pin *pin, struct error *err) MUST_CHECK;

@@ -21,16 +21,8 @@ static enum status
 expect_bytes(struct table_reader *reader, struct table_pin *pin,
     enum table_section_id id, uint64_t offset, uint64_t size, struct error *err)
 {
-	struct table_section *section = &reader->sections[id];
-
-	if (pin->misses != NULL &&
-	    (!table_section_is_touched(section, offset) ||
-		table_reader_is_due(reader)) &&
-	    table_reader_expect(
-		reader, pin, section->offset + offset, size, err) != STATUS_OK)
-		return err->code;
-	table_section_touch(section, offset, 1);
-	return STATUS_OK;
+	return table_reader_expect_section(reader, pin, id, offset, size,
+	    pin->misses != NULL && table_reader_is_due(reader), err);
 }
 
 /* A small value is part of the head, and has no checksum of its own. */

@@ -280,36 +280,6 @@ view_key_estimate(struct view *view, struct slice start, struct slice end,
 	return STATUS_OK;
 }
 
-enum status
-view_random_place(struct view *view, struct slice start, struct slice end,
-    uint64_t random, struct buffer *out, struct error *err)
-{
-	size_t table_count = view->description.table_count;
-	uint64_t total = 0;
-	uint64_t before;
-	uint64_t count;
-
-	for (size_t i = 0; i < table_count; i++) {
-		if (count_between(&view->tables[i], start, end, &before, &count,
-			err) != STATUS_OK)
-			return err->code;
-		total += count;
-	}
-	if (total == 0)
-		return STATUS_OK;
-	random %= total;
-	for (size_t i = 0; i < table_count; i++) {
-		if (count_between(&view->tables[i], start, end, &before, &count,
-			err) != STATUS_OK)
-			return err->code;
-		if (random < count)
-			return table_reader_key_at(
-			    view->tables[i].reader, before + random, out, err);
-		random -= count;
-	}
-	return STATUS_OK;
-}
-
 struct view_table
 view_table_of(const struct table_summary *summary, unsigned level)
 {

@@ -160,15 +160,6 @@ enum status view_newest_range(struct view *view, uint64_t sequence_max,
 enum status view_key_estimate(struct view *view, struct slice start,
     struct slice end, uint64_t *out, struct error *err) MUST_CHECK;
 
-/*
- * Appends a key from which on to look for one at random, or nothing: from
- * `start` on. `random` chooses among the entries of all tables between the
- * bounds. Must be guarded.
- */
-enum status
-view_random_place(struct view *view, struct slice start, struct slice end,
-    uint64_t random, struct buffer *out, struct error *err) MUST_CHECK;
-
 /* What a description says of a table that was just built. */
 struct view_table
 view_table_of(const struct table_summary *summary, unsigned level);

@@ -604,36 +604,6 @@ view_reader_newest_range(const struct view_reader *reader)
 	    : view_reader_sequence(reader);
 }
 
-struct random_place {
-	struct view *view;
-	struct slice start;
-	struct slice end;
-	uint64_t random;
-	struct buffer *out;
-};
-
-static enum status
-random_place_guarded(void *context, struct error *err)
-{
-	struct random_place *place = context;
-
-	return view_random_place(place->view, place->start, place->end,
-	    place->random, place->out, err);
-}
-
-void
-view_reader_random_place(struct view_reader *reader, struct slice start,
-    struct slice end, uint64_t random, struct buffer *out)
-{
-	struct random_place place = {reader->view, start, end, random, out};
-	struct error unread;
-
-	/* What cannot be read is found out by who looks there. */
-	if (reader->view != NULL &&
-	    bus_guard_run(random_place_guarded, &place, &unread) != STATUS_OK)
-		buffer_clear(out, SIZE_MAX);
-}
-
 /* Of a retired block too: nothing is newer until another one has a view. */
 static uint64_t
 current_view(const struct view_reader *reader)

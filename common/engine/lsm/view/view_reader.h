@@ -308,8 +308,4 @@ void view_reader_sample(struct view_reader *reader, struct slice start,
  */
 uint64_t view_reader_newest_range(const struct view_reader *reader);
 
-/* See view_random_place(). */
-void view_reader_random_place(struct view_reader *reader, struct slice start,
-    struct slice end, uint64_t random, struct buffer *out);
-
 #endif

@@ -266,6 +266,8 @@ add_samples(
 		    sampler->visitor != NULL)
 			status = bus_guard_run(visit_hit, sampler, &err);
 		is_cold |= status == STATUS_COLD;
+		if (is_cold && sampler->visitor != NULL)
+			return;
 		if (status != STATUS_OK)
 			continue;
 		sum.samples++;

@@ -25,7 +25,7 @@
 
 /*
  * on_hit() gets each hit as view_scan_visit() would, and returns false to end
- * the sampling. Only for a view that does not defer reads.
+ * the sampling. A page that is not in memory ends it too.
  */
 struct view_sample_visitor {
 	bool (*on_hit)(void *context, const struct entry *entry);

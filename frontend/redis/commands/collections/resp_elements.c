@@ -6,7 +6,6 @@
 #include "common/base/arithmetic.h"
 #include "common/base/rng.h"
 #include "common/codec/glob.h"
-#include "common/os/random.h"
 #include "common/engine/types/members.h"
 #include "common/engine/types/ordered_change.h"
 #include "common/engine/types/sorted_set.h"
@@ -292,8 +291,11 @@ scan_pages(
 		struct element element;
 
 		if (value_view_page(value, &request, &stored, &err) !=
-		    STATUS_OK)
+		    STATUS_OK) {
+			if (err.code == STATUS_COLD && seen > 0)
+				value_view_prefetch(value, request.cursor);
 			return resp_ordered_fail(page->call, 1, &err);
+		}
 		stored.from = (uint32_t)*cursor;
 		seen += stored.rest.count;
 		lookups += stored.lookups;
@@ -350,15 +352,6 @@ resp_scan_elements(struct resp_call *call, enum value_type type, unsigned parts)
 #define ERROR_TOO_MANY \
 	"ERR the reply would have over %u bytes; ask for fewer elements"
 
-static struct rng
-rng_new(void)
-{
-	struct rng rng;
-
-	random_fill(&rng, sizeof(rng));
-	return rng;
-}
-
 /* As value_view_pick(); false as resp_open_value(). */
 static bool
 pick(struct resp_call *call, const struct value_view *value, struct rng *rng,
@@ -377,7 +370,7 @@ pick(struct resp_call *call, const struct value_view *value, struct rng *rng,
 enum answer
 resp_run_random(struct resp_call *call, enum value_type type)
 {
-	struct rng rng = rng_new();
+	struct rng rng = resp_draws_take(&call->session->draws);
 	struct value_view value;
 	struct element element;
 	bool found;
@@ -422,7 +415,7 @@ static enum answer
 write_any(struct resp_call *call, struct value_page page, uint64_t count,
     unsigned parts)
 {
-	struct rng rng = rng_new();
+	struct rng rng = resp_draws_take(&call->session->draws);
 	struct arena memory = {0};
 	struct element *elements;
 	size_t mark = buffer_size(call->out);
@@ -483,8 +476,9 @@ static enum answer
 write_picked(struct resp_call *call, const struct value_view *value,
     uint64_t count, unsigned parts)
 {
-	struct rng rng = rng_new();
+	struct rng rng = resp_draws_take(&call->session->draws);
 	struct buffer *out = call->out;
+	size_t mark = buffer_size(out);
 	bool takes_runs =
 	    count > SLOW_PICKS_MAX && value_view_picks_slowly(value);
 	struct picked_run run = {.page.view = value};
@@ -494,17 +488,27 @@ write_picked(struct resp_call *call, const struct value_view *value,
 	bool is_read = true;
 	bool found = true;
 	uint64_t written = 0;
+	uint64_t missed = 0;
 
 	members_init(&members, &memory, (uint32_t)count);
-	while (written < count && is_read && found &&
+	while (written + missed < count && found &&
 	    buffer_size(&picked) <= RESP_REPLY_BYTES_MAX) {
+		struct rng own = rng_split(&rng);
 		struct element element;
 		bool is_new;
 
-		is_read = takes_runs
-		    ? pick_in_runs(call, &run, &rng, &element, &found)
-		    : pick(call, value, &rng, &element, &found);
-		if (!is_read || !found)
+		if (!(takes_runs
+			    ? pick_in_runs(call, &run, &own, &element, &found)
+			    : pick(call, value, &own, &element, &found))) {
+			is_read = false;
+			/* The other picks add their pages to the same wait. */
+			if (call->cold == 0 || takes_runs ||
+			    buffer_size(out) > mark)
+				break;
+			missed++;
+			continue;
+		}
+		if (!found)
 			break;
 		if (members_find(&members, element.member) != MEMBER_NONE)
 			continue;

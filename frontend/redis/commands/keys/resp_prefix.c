@@ -361,9 +361,16 @@ resp_run_kv_list(struct resp_call *call)
 		(void)resp_reply_failure(call, &err);
 		step = LIST_FAILED;
 	}
-	for (size_t i = 0; i < list.count && step == LIST_CONTINUES; i++)
-		step = add_key(call, &options,
-		    list.keys[options.is_reverse ? list.count - 1 - i : i]);
+	for (size_t i = 0; i < list.count; i++) {
+		struct slice key =
+		    list.keys[options.is_reverse ? list.count - 1 - i : i];
+
+		/* After a miss, the other keys join the same wait. */
+		if (step == LIST_CONTINUES)
+			step = add_key(call, &options, key);
+		else if (step == LIST_COLD)
+			(void)tcp_store_has(call->store, call->database, key);
+	}
 	mem_free(list.keys);
 	buffer_deinit(&list.encoded);
 	if (step == LIST_FAILED)

@@ -2,7 +2,6 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/rng.h"
-#include "common/os/random.h"
 #include "common/engine/reader/value_view.h"
 #include "frontend/redis/commands/replies/resp_deferred.h"
 #include "frontend/redis/commands/resp_handlers.h"
@@ -15,6 +14,7 @@
 /* A range is read ahead from the disk in this many strides of this size. */
 #define PREFETCH_STRIDES 32u
 #define PREFETCH_STRIDE_BYTES (16u << 10)
+#define PREFETCH_PICKS 256u
 
 enum cursor_kind {
 	CURSOR_RANGE,
@@ -235,6 +235,22 @@ step_sample(struct step *step, struct error *err)
 	return status;
 }
 
+/* Adds the pages of the next picks to the same wait for the disk. */
+static void
+prefetch_picks(const struct step *step)
+{
+	struct rng seeds = step->cursor->rng;
+	struct value_pick pick;
+	struct error ignored;
+
+	for (uint64_t i = u64_min(step->cursor->wanted, PREFETCH_PICKS); i > 0;
+	     i--) {
+		struct rng own = rng_split(&seeds);
+
+		(void)!value_view_pick(step->view, &own, &pick, &ignored);
+	}
+}
+
 static enum status
 step_picks(struct step *step, struct error *err)
 {
@@ -243,10 +259,15 @@ step_picks(struct step *step, struct error *err)
 	while (cursor->wanted > 0 && step->budget_bytes > 0) {
 		/* After a wait for the disk, the same pick is repeated. */
 		struct rng rng = cursor->rng;
+		struct rng own = rng_split(&rng);
 		struct value_pick pick;
 
-		if (value_view_pick(step->view, &rng, &pick, err) != STATUS_OK)
+		if (value_view_pick(step->view, &own, &pick, err) !=
+		    STATUS_OK) {
+			if (err->code == STATUS_COLD)
+				prefetch_picks(step);
 			return err->code;
+		}
 		if (!pick.is_found)
 			return resp_fail_lost(err);
 		cursor->rng = rng;
@@ -280,13 +301,17 @@ step_part(struct resp_part *part, const struct tcp_store *store,
 	struct cursor *cursor = &((struct cursor_part *)part)->cursor;
 	struct value_tree value;
 	struct step step = {cursor, &value.view, &value.tree, out, 0};
+	uint64_t bucket = cursor->bucket;
 
 	if (resp_part_open(part, store, &value.view, err) != STATUS_OK)
 		return err->code;
 	if (cursor->kind == CURSOR_RANGE)
 		(void)value_tree_open(&value);
-	if (run_step(&step, REPLY_CHUNK_BYTES, err) != STATUS_OK)
+	if (run_step(&step, REPLY_CHUNK_BYTES, err) != STATUS_OK) {
+		/* Pages without a wanted element are progress too. */
+		part->source.progress += cursor->bucket != bucket;
 		return err->code;
+	}
 	*is_end = cursor->wanted == 0;
 	return STATUS_OK;
 }
@@ -361,6 +386,16 @@ write_in_memory(const struct resp_call *call, struct step *step, size_t bytes,
 
 /* Both kinds */
 
+/* Returns true if the rest of the listing will need a further step. */
+static bool
+exceeds_step(const struct step *step)
+{
+	const struct value_view *view = step->view;
+
+	return step->cursor->wanted >
+	    step->budget_bytes / (1 + view->bytes / view->count);
+}
+
 static bool
 write_listing(struct resp_call *call, const struct resp_listing *listing,
     struct step *step, bool is_large)
@@ -377,6 +412,9 @@ write_listing(struct resp_call *call, const struct resp_listing *listing,
 	budget = written < budget ? budget - written : 0;
 	status = run_step(step, is_large ? budget : SIZE_MAX, &err);
 	written = buffer_size(call->out) - listing->mark;
+	/* A deferred part continues after a miss, and does not start over. */
+	if (status == STATUS_COLD && exceeds_step(step) && resp_can_defer(call))
+		status = STATUS_OK;
 	if (status == STATUS_OK)
 		status = resp_check_collected(written, &err);
 	if (status == STATUS_OK && step->cursor->wanted > 0) {
@@ -422,7 +460,7 @@ resp_write_sample(struct resp_call *call, const struct resp_listing *listing,
 	struct value_page page = value_view_only_page(value);
 
 	if (count < value->count)
-		random_fill(&cursor.rng, sizeof(cursor.rng));
+		cursor.rng = resp_draws_take(&call->session->draws);
 	if (value->is_large)
 		return write_listing(call, listing, &step, true);
 	sample_page(&step, &page);
@@ -436,6 +474,6 @@ resp_write_picks(struct resp_call *call, const struct resp_listing *listing,
 	struct cursor cursor = {.kind = CURSOR_PICKS, .wanted = count};
 	struct step step = {.cursor = &cursor, .view = value};
 
-	random_fill(&cursor.rng, sizeof(cursor.rng));
+	cursor.rng = resp_draws_take(&call->session->draws);
 	return write_listing(call, listing, &step, true);
 }

@@ -1,7 +1,6 @@
 /* The commands of the Redis protocol that read the store. */
 #include "common/codec/glob.h"
 #include "common/engine/lsm/view/view_scan.h"
-#include "common/os/random.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/replies/resp_long_read.h"
 #include "frontend/redis/commands/replies/resp_multi_get.h"
@@ -345,12 +344,8 @@ resp_scan_prefix(struct resp_call *call, struct slice prefix,
 	return status;
 }
 
-/*
- * So many keys are passed over at most to come to one at random: behind a place
- * at random a few, else, where all are in memtables, so many as these may hold.
- */
-#define PASSED_KEYS_MAX 256u
-#define PASSED_KEYS_MAX_ALONE (1u << 17)
+/* If samples find no key, RANDOMKEY chooses among this many first keys. */
+#define PASSED_KEYS_MAX (1u << 17)
 
 /* The last one that comes is it. */
 static void
@@ -363,18 +358,25 @@ pass_key(void *visitor, const struct tcp_entry *entry)
 	buffer_append_slice(&task->gathered, entry->key);
 }
 
-static void
+/*
+ * A scan confirms the sampled key, because a script may have deleted it. Returns
+ * false if the sample is on the disk.
+ */
+static bool
 begin_random(struct resp_call *call)
 {
 	const struct tcp_store *store = call->store;
 	struct tcp_task *task = call->task;
+	struct rng rng = resp_draws_take(&call->session->draws);
 
+	if (!store->random_key(
+		store->context, call->database, rng_next(&rng), &task->resume))
+		return false;
 	task->is_started = true;
-	store->random_place(store->context, call->database, &task->resume);
 	task->is_from_first = buffer_size(&task->resume) == 0;
-	random_fill(&task->count, sizeof(task->count));
-	task->count %= buffer_size(&task->resume) > 0 ? PASSED_KEYS_MAX
-						      : PASSED_KEYS_MAX_ALONE;
+	task->count =
+	    task->is_from_first ? rng_below(&rng, PASSED_KEYS_MAX) : 0;
+	return true;
 }
 
 /* task->count keys are passed over, of which task->next have been. */
@@ -392,8 +394,8 @@ resp_run_randomkey(struct resp_call *call)
 	bool is_end;
 	enum status status;
 
-	if (!task->is_started)
-		begin_random(call);
+	if (!task->is_started && !begin_random(call))
+		return ANSWER_WAITS;
 	start = task->resume;
 	task->resume = (struct buffer){0};
 	range.start = buffer_slice(&start);

@@ -50,10 +50,9 @@ multi_route_choose(const struct multi_facts *facts)
 	/* A read cannot wait for the commit of its cursor; a worker can. */
 	if (facts->stores_cursor)
 		return (struct multi_route){ROUTE_TRANSACTION, "stores_cursor"};
-	/* The read route would count them without yielding. */
-	if (facts->counts_many_keys)
-		return (struct multi_route){
-		    ROUTE_TRANSACTION, "counts_many_keys"};
+	/* The read route would not yield meanwhile. */
+	if (facts->is_slow_read)
+		return (struct multi_route){ROUTE_TRANSACTION, "slow_read"};
 	if (!facts->writes)
 		return (struct multi_route){ROUTE_READ, "no_write"};
 	if (facts->has_no_valid_write)

@@ -31,7 +31,7 @@ struct multi_facts {
 
 	/* From the node and the connection, at EXEC: */
 	bool stores_cursor; /* a SCAN in a MULTI without writes */
-	bool counts_many_keys; /* a DBSIZE in a MULTI without writes */
+	bool is_slow_read; /* without writes: a long DBSIZE, or cold data */
 	bool is_among_scripts; /* in its client's pipeline */
 
 	/* From the arguments and the stored values (resp_preflight.h): */

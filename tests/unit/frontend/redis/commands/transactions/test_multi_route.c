@@ -18,7 +18,7 @@ static const struct row {
 	enum resp_route route;
 } rows[] = {
     {{.stores_cursor = true}, "stores_cursor", ROUTE_TRANSACTION},
-    {{.counts_many_keys = true}, "counts_many_keys", ROUTE_TRANSACTION},
+    {{.is_slow_read = true}, "slow_read", ROUTE_TRANSACTION},
     {{.scans_keys = true, .is_among_scripts = true}, "no_write", ROUTE_READ},
     {WRITES(.has_no_valid_write = true, .has_invalid_mutation = true),
 	"no_valid_write", ROUTE_READ},
