@@ -1,6 +1,7 @@
 #include "frontend/redis/commands/keys/resp_dbsize.h"
 
 #include "frontend/core/call/tcp_shared.h"
+#include "frontend/redis/commands/keys/count_cache.h"
 #include "frontend/redis/commands/keys/count_thread.h"
 #include "frontend/redis/commands/keys/key_counter.h"
 #include "frontend/redis/commands/replies/resp_deferred.h"
@@ -51,12 +52,28 @@ find_thread(const struct resp_call *call)
 	return tcp->count_thread;
 }
 
+/* Returns true if an outdated count shows that one run would not suffice. */
+static bool
+needs_long_count(const struct resp_call *call)
+{
+	const struct count_cache *cache = call->store->counts;
+	const struct store_version now = count_cache_version(cache);
+	struct key_count count;
+	bool is_exact;
+
+	return count_cache_find(
+		   cache, call->database, &now, &count, &is_exact) &&
+	    !is_exact && count.keys > TCP_STEPS_MAX;
+}
+
 static enum answer
 run_first(struct resp_call *call)
 {
 	struct count_thread *thread = find_thread(call);
 	const struct tcp_store *store = call->store;
-	enum answer answer = scan_some(call);
+	enum answer answer = thread != NULL && needs_long_count(call)
+	    ? ANSWER_AGAIN
+	    : scan_some(call);
 	uint64_t keys;
 
 	if (answer != ANSWER_AGAIN)
