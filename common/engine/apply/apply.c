@@ -234,6 +234,8 @@ apply_writes(struct apply *apply, const struct batch *batch,
 	    (apply->format.features & FEATURE_APPLY_V3) != 0;
 	evaluation.is_apply_v4 =
 	    (apply->format.features & FEATURE_APPLY_V4) != 0;
+	evaluation.is_apply_v5 =
+	    (apply->format.features & FEATURE_APPLY_V5) != 0;
 	evaluation.has_v4_limits = evaluation.is_apply_v4;
 	evaluation.seed = u64_load(apply->format.seed);
 	if (UNLIKELY((apply->format.features & FEATURE_SHARDS) != 0))

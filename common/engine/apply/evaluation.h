@@ -25,6 +25,7 @@ struct evaluation {
 	bool is_apply_v2; /* the store has FEATURE_APPLY_V2 */
 	bool is_apply_v3; /* it has FEATURE_APPLY_V3; false in overlays */
 	bool is_apply_v4; /* it has FEATURE_APPLY_V4; false in overlays */
+	bool is_apply_v5; /* it has FEATURE_APPLY_V5; false in overlays */
 	/* The cuts and the size limits of APPLY_V4; also in overlays. */
 	bool has_v4_limits;
 	struct ownership *ownership; /* NULL without FEATURE_SHARDS */

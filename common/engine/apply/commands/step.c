@@ -250,7 +250,7 @@ rewrite(const struct step *step, uint64_t deadline_ms)
 
 	if (result != GROUP_APPLIED)
 		return result;
-	if (UNLIKELY(value.size > STRING_INLINE_BYTES_MAX) &&
+	if (UNLIKELY(value.size > RENEWED_STRING_BYTES_MAX) &&
 	    chunked_value_must_detach(step)) {
 		chunked_value_detach(step, deadline_ms);
 		return GROUP_APPLIED;

@@ -5,6 +5,7 @@
 #include "common/base/arena_mark.h"
 #include "common/base/check.h"
 #include "common/codec/checksum.h"
+#include "common/codec/extended.h"
 #include "common/engine/command/bit_field.h"
 #include "common/engine/command/key_space.h"
 #include "common/base/limits.h"
@@ -18,6 +19,8 @@
 
 _Static_assert(CHUNKED_STRING_BYTES_MAX == VALUE_BYTES_MAX,
     "a string of any length can be chunked");
+_Static_assert(RENEWED_STRING_BYTES_MAX >= EXTENDED_TEXT_BYTES_MAX,
+    "INCRBYFLOAT takes no detached string for a number");
 
 /*
  * A first deadline or a RENAME often comes only once for each SET, so it
@@ -106,15 +109,25 @@ write_metadata(
 
 /* Detaching */
 
+/* Returns the size up to which the command rewrites a value inline. */
+static size_t
+rewritten_bytes_max(const struct step *step)
+{
+	if (step->command.op == COMMAND_COPY || step->entry.deadline_ms == 0)
+		return FIRST_REWRITE_BYTES_MAX;
+	return step->evaluation->is_apply_v5 &&
+		value_type_is_inline_string(step->entry.type)
+	    ? RENEWED_STRING_BYTES_MAX
+	    : STRING_INLINE_BYTES_MAX;
+}
+
 bool
 chunked_value_must_detach(const struct step *step)
 {
 	const struct command *command = &step->command;
 	bool is_copy = command->op == COMMAND_COPY;
-	bool is_renewal = !is_copy && step->entry.deadline_ms != 0;
 
-	if (step->entry.value.size <=
-	    (is_renewal ? STRING_INLINE_BYTES_MAX : FIRST_REWRITE_BYTES_MAX))
+	if (step->entry.value.size <= rewritten_bytes_max(step))
 		return false;
 	/* FLUSHALL deletes all chunks, but not the keys of the system. */
 	return (value_type_is_inline_string(step->entry.type) ||

@@ -18,6 +18,12 @@ enum status chunked_value_edit(
     struct step *step, enum group_result *result, struct error *err) MUST_CHECK;
 
 /*
+ * With APPLY_V5, the renewal of a deadline detaches a longer string. No shorter
+ * value is ever detached. Part of the format.
+ */
+#define RENEWED_STRING_BYTES_MAX 5120u
+
+/*
  * Returns true if an EXPIRE, PERSIST or COPY is to detach the value in
  * step->entry, instead of rewriting it inline.
  */

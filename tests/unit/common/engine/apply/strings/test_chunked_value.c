@@ -234,6 +234,32 @@ only_a_long_string_is_detached(void)
 }
 
 static void
+a_shorter_string_is_detached_only_with_apply_v5(void)
+{
+	for (unsigned has_feature = 0; has_feature < 2; has_feature++) {
+		start_with_detaching();
+		CU_ASSERT_EQUAL(send(has_feature ? command_enable_apply_v5()
+						 : command_enable_apply_v4()),
+		    GROUP_APPLIED);
+		for (size_t size = 5120; size <= 5121; size++) {
+			bool detaches = has_feature && size > 5120;
+
+			put_string(size);
+			CU_ASSERT_EQUAL(expire(), VALUE_STRING);
+			CU_ASSERT_EQUAL(expire(),
+			    detaches ? VALUE_CHUNKED_STRING : VALUE_STRING);
+			CU_ASSERT_EQUAL(
+			    send((struct command){.op = COMMAND_CHECK,
+				.flags = COMMAND_RETURN_OLD}),
+			    GROUP_APPLIED);
+			CU_ASSERT_TRUE(slice_equal(
+			    result.old, slice_of(long_bytes, size)));
+		}
+		apply_fixture_deinit(&fixture);
+	}
+}
+
+static void
 detaching_needs_both_features(void)
 {
 	const struct command features[] = {
@@ -371,6 +397,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_failed_group_leaves_the_chunks_unchanged),
 	    SUITE_CASE(the_bytes_of_a_detached_string_never_change),
 	    SUITE_CASE(only_a_long_string_is_detached),
+	    SUITE_CASE(a_shorter_string_is_detached_only_with_apply_v5),
 	    SUITE_CASE(detaching_needs_both_features),
 	    SUITE_CASE(deadlines_and_renames_write_a_long_string_once),
 	    SUITE_CASE(an_edit_splits_a_detached_string),
