@@ -10,9 +10,13 @@
 /* A lookup takes about as long as reading this many bytes in order. */
 #define LOOKUP_COST 32U
 
-/* Bounds on the inputs that a difference loads into memory. */
-#define EXCLUDED_BYTES_MAX (8U << 20U)
-#define EXCLUDED_MEMBERS_MAX (1U << 19U)
+/* Bounds on the inputs that a difference or an intersection loads. */
+#define LOADED_BYTES_MAX (8U << 20U)
+#define LOADED_MEMBERS_MAX (1U << 19U)
+
+/* Reading this many members and bytes in order is faster than one lookup. */
+#define JOINED_MEMBERS_PER_LOOKUP 4U
+#define JOINED_BYTES_PER_LOOKUP 256U
 
 /* An inline input with more members is indexed before it is searched. */
 #define UNINDEXED_MEMBERS_MAX 8U
@@ -30,8 +34,8 @@ struct operand {
 };
 
 /*
- * The operands before `iterated_count` are read in order. The others are
- * searched for each member of the last of those.
+ * The operands before `iterated_count` are read in order, and all but the last
+ * of them are loaded. The others are searched for each member of that last one.
  */
 struct set_algebra {
 	struct set_expression expression;
@@ -40,7 +44,7 @@ struct set_algebra {
 	uint32_t current; /* the operand that `cursor` belongs to */
 	struct collection_cursor cursor;
 	struct buffer chunk;
-	struct member_table table; /* a union, or what a difference excludes */
+	struct member_table table; /* of the loaded operands */
 	struct arena memory;
 	struct set_progress progress;
 };
@@ -144,6 +148,17 @@ index_operand(struct operand *operand, struct arena *memory)
 	operand->index = index;
 }
 
+/* Returns true if reading all of `other` beats a lookup for each member. */
+static bool
+is_worth_joining(
+    const struct value_view *smallest, const struct value_view *other)
+{
+	return other->is_large && smallest->count <= LOADED_MEMBERS_MAX &&
+	    smallest->bytes <= LOADED_BYTES_MAX &&
+	    other->count <= smallest->count * JOINED_MEMBERS_PER_LOOKUP &&
+	    other->bytes <= smallest->count * JOINED_BYTES_PER_LOOKUP;
+}
+
 static void
 plan_intersection(struct set_algebra *algebra)
 {
@@ -154,6 +169,14 @@ plan_intersection(struct set_algebra *algebra)
 	algebra->iterated_count = 1;
 	if (operands[0].input->view.count <= UNINDEXED_MEMBERS_MAX)
 		return;
+	/* With a limit, a few lookups may be enough. */
+	if (count > 1 && algebra->expression.limit == 0 &&
+	    is_worth_joining(
+		&operands[0].input->view, &operands[1].input->view)) {
+		algebra->iterated_count = 2;
+		table_init(&algebra->table, &algebra->memory,
+		    operands[0].input->view.count);
+	}
 	for (uint32_t i = 1; i < count; i++)
 		if (!operands[i].input->view.is_large)
 			index_operand(&operands[i], &algebra->memory);
@@ -176,8 +199,8 @@ plan_difference(struct set_algebra *algebra)
 		    &operands[loaded + 1].input->view;
 
 		if ((view->is_large && view->count > first.input->view.count) ||
-		    members + view->count > EXCLUDED_MEMBERS_MAX ||
-		    bytes + view->bytes > EXCLUDED_BYTES_MAX)
+		    members + view->count > LOADED_MEMBERS_MAX ||
+		    bytes + view->bytes > LOADED_BYTES_MAX)
 			break;
 		members += view->count;
 		bytes += view->bytes;
@@ -266,16 +289,21 @@ find_score(struct set_algebra *algebra, const struct operand *operand,
 	return STATUS_OK;
 }
 
-/* Appends the member if every searched operand has it, or none does. */
+/* Appends the member if all other operands have it, or none does. */
 static enum status
 filter_member(struct set_algebra *algebra, struct slice member, double score,
     struct buffer *out, struct error *err)
 {
 	const struct set_expression *expression = &algebra->expression;
 	bool must_have = expression->operation == SET_INTERSECTION;
+	uint32_t loaded = members_find(&algebra->table.members, member);
 
-	if (members_find(&algebra->table.members, member) != MEMBER_NONE)
+	if (algebra->iterated_count > 1 && (loaded != MEMBER_NONE) != must_have)
 		return STATUS_OK;
+	score = loaded == MEMBER_NONE
+	    ? zero_if_nan(score)
+	    : aggregate_scores(
+		  expression->aggregate, algebra->table.scores[loaded], score);
 	for (uint32_t i = algebra->iterated_count; i < expression->input_count;
 	     i++) {
 		double other = 0;
@@ -377,14 +405,15 @@ process_chunk(struct set_algebra *algebra, const struct value_view *written,
 
 	while (!has_reached_limit(algebra) &&
 	    element_take(&rest, input->view.type, &element)) {
-		double score = zero_if_nan(weighted_score(input, &element));
+		double score = weighted_score(input, &element);
 		enum status status = STATUS_OK;
 
 		if (is_union && written != NULL)
-			status = update_member(
-			    algebra, written, element.member, score, out, err);
+			status = update_member(algebra, written, element.member,
+			    zero_if_nan(score), out, err);
 		else if (is_union || !is_last_iterated(algebra))
-			load_member(algebra, element.member, score);
+			load_member(
+			    algebra, element.member, zero_if_nan(score));
 		else
 			status = filter_member(
 			    algebra, element.member, score, out, err);
@@ -400,7 +429,10 @@ static void
 advance(struct set_algebra *algebra, struct collection_cursor cursor)
 {
 	algebra->cursor = cursor;
-	algebra->progress.cost += buffer_size(&algebra->chunk);
+	/* A join is faster than the lookups that its estimate has counted. */
+	if (algebra->expression.operation != SET_INTERSECTION ||
+	    algebra->current == 0)
+		algebra->progress.cost += buffer_size(&algebra->chunk);
 	algebra->progress.is_done = has_reached_limit(algebra) ||
 	    (collection_cursor_is_done(cursor) && is_last_iterated(algebra));
 	if (algebra->progress.is_done || !collection_cursor_is_done(cursor))

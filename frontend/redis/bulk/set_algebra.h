@@ -3,9 +3,11 @@
  *
  * The result is produced in steps of bounded work, one chunk of one input at a
  * time. An intersection iterates over its smallest input and looks each member
- * up in the others, so its cost does not depend on their size. A difference
- * iterates over its first input. It looks members up in larger inputs, and
- * loads smaller ones into one hash table. A union reads every input once.
+ * up in the others, so its cost does not depend on their size. If the second
+ * smallest is of a similar size, it loads the smallest and iterates over that
+ * one. A difference iterates over its first input. It looks members up in
+ * larger inputs, and loads smaller ones into one hash table. A union reads
+ * every input once.
  *
  * A set may be an input of an operation on sorted sets: its members have the
  * score 1. Scores are aggregated in Redis's order, from the smallest input to
