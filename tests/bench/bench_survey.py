@@ -24,13 +24,13 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
 from bench_peers import Benchmark
 from peers.client import InvalidRun
 from peers.report import OURS
-from peers.rows import call, send_fill
+from peers.rows import call
 from peers.servers import CORES, Kvstore, Server
 from survey.data import Data
 from survey.report import BASELINE, OUR_COMMAND, Measured, Samples, print_report
 from survey.rows import (COMMANDS, INTERFACES, Row, find_gaps, read_omissions,
                          read_rows, split_commands)
-from survey.runs import RowRun, Sample
+from survey.runs import RowRun, Sample, load_data
 
 # A server is idle once it has used almost no CPU time for this long.
 IDLE_SECONDS = 0.02
@@ -93,7 +93,8 @@ class Survey:
         if not isinstance(server, Kvstore):
             server.options["repl-diskless-sync-delay"] = "0"  # for --rdb
         stack.enter_context(server.start())
-        send_fill(server.port, self.find_data(*data_key(rows[0])).requests)
+        load_data(self.benchmark.build, server.port, rows[0],
+                  self.find_data(*data_key(rows[0])))
         if not rows[0].writes:
             server.checkpoint()
         return server

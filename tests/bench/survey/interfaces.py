@@ -16,6 +16,7 @@ from survey.rows import Row, read_opcodes, repeat, split_commands
 OPCODES = read_opcodes()
 SCAN_COUNT = 100
 TTL_MS = 10000000
+FLAGS = {"check": binary.IF_PRESENT, "scan": binary.KEYS_ONLY}
 
 # The payload of each binary operation, from the words of its row.
 PAYLOADS: dict[str, Callable[..., bytes]] = {
@@ -35,7 +36,7 @@ PAYLOADS: dict[str, Callable[..., bytes]] = {
 
 def binary_template(row: Row, placeholders: Placeholders) -> Template:
     (name, *words), = split_commands(row.request)
-    flags = binary.IF_PRESENT if name == "check" else 0
+    flags = FLAGS.get(name, 0)
 
     def build(expand: Expand) -> bytes:
         payload = PAYLOADS[name](*map(expand, words))

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from peers import rows as peer_rows
 from peers.client import (UNLIMITED, InvalidRun, Template, Totals,
                           resp_template, run_template)
-from peers.rows import Run, call
+from peers.rows import Run, call, send_fill
 from peers.runs import measure_run
 from peers.servers import Server
 from survey import interfaces
@@ -40,6 +40,17 @@ def wait_until(port: int, words: list[str], least: int) -> None:
         if time.monotonic() > deadline:
             raise InvalidRun("%s stays below %d" % (" ".join(words), least))
         time.sleep(0.005)
+
+
+def load_data(build: str, port: int, row: Row, data: Data) -> None:
+    """Does what the rows that share a server have in common."""
+    send_fill(port, data.requests)
+    if "setup" in row.options:
+        run_template(build, port, resp_template(
+            split_commands(row.options["setup"]), data.placeholders()), 1,
+            connections=1)
+    if "ready" in row.options:
+        wait_until(port, row.options["ready"].split(), 1)
 
 
 class RowRun:
@@ -87,11 +98,6 @@ class RowRun:
     def prepare(self, seconds: float) -> None:
         """Stores what the units consume, in their order on one connection."""
         options, port = self.row.options, self.server.port
-        if "setup" in options:
-            run_template(self.build, port, self.commands(options["setup"]), 1,
-                         connections=1)
-        if "ready" in options:
-            wait_until(port, options["ready"].split(), 1)
         if "after" in options:
             shape = self.row.shape
             self.end_unit = int(run_template(
