@@ -6,7 +6,7 @@
 #include "common/engine/lsm/view/view_scan.h"
 #include "common/engine/shard/slot_table.h"
 
-/* These find a key 998 times in 1,000 if a twentieth of the entries are keys. */
+/* If one entry in 20 is a key, these find one in 998 cases of 1,000. */
 #define RANDOM_KEY_SAMPLES 128u
 
 void

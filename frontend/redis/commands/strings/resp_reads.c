@@ -359,8 +359,8 @@ pass_key(void *visitor, const struct tcp_entry *entry)
 }
 
 /*
- * A scan confirms the sampled key, because a script may have deleted it. Returns
- * false if the sample is on the disk.
+ * A scan confirms the sampled key, because a script may have deleted it.
+ * Returns false if the sample is on the disk.
  */
 static bool
 begin_random(struct resp_call *call)
