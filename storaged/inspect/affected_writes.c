@@ -26,7 +26,7 @@ may_differ(
 	    command_list_take(&sources, &source))
 		if (has_key(affected, command->database, source))
 			return true;
-	return command_reads(command) &&
+	return command_reads(command) && !command_is_query(command) &&
 	    has_key(affected, command->database, command->key);
 }
 

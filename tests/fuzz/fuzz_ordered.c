@@ -2,7 +2,8 @@
  * Operations on a list, sorted set or stream whose nodes may be corrupt. The
  * input selects the mutations that are applied to one key, and the nodes that
  * are altered or missing. With corruption, a command is refused and a read
- * fails; without it, all elements are present.
+ * fails; without it, all elements are present. Each mutation is also tried as a
+ * query, and as an answer.
  */
 #include <string.h>
 
@@ -10,6 +11,7 @@
 #include "common/codec/checksum.h"
 #include "common/engine/types/elements.h"
 #include "common/engine/types/group_change.h"
+#include "common/engine/types/key_query.h"
 #include "common/engine/types/large.h"
 #include "common/engine/types/ordered_change.h"
 #include "tests/fuzz/fuzz.h"
@@ -66,6 +68,25 @@ get(void *context, const struct apply_key *key, struct entry *out, bool *found,
 }
 
 static void
+run_query(struct slice bytes)
+{
+	const struct command command = {
+	    .op = COMMAND_CHECK, .key = slice_of_string("k"), .value = bytes};
+	struct reply_command reply;
+	struct key_answer answer;
+	struct key_query query;
+
+	(void)key_answer_decode(bytes, &answer);
+	if (!key_query_decode(bytes, &query) ||
+	    apply_fixture_one(&fixture, &command, &reply) != GROUP_APPLIED ||
+	    !reply.has_old)
+		return;
+	CHECK(key_answer_decode(reply.old, &answer));
+	CHECK(query.kind != KEY_QUERY_RANGE ||
+	    answer.number <= key_query_elements_max(&query));
+}
+
+static void
 run(struct slice list)
 {
 	uint8_t *bytes = fuzz_copy(list);
@@ -78,6 +99,7 @@ run(struct slice list)
 	if (value_type_is_ordered(elements_list_type(list)) &&
 	    elements_check(command.value))
 		(void)apply_fixture_one(&fixture, &command, &reply);
+	run_query(command.value);
 	mem_free(bytes);
 }
 

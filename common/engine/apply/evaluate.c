@@ -353,7 +353,8 @@ finish_step(struct state *state, struct step *step, enum group_result *result)
 		*result = unless_first(state,
 		    write_limits_check_command(state->evaluation->writes,
 			step->sequence, &state->expansion, &step->reply));
-	if (!command_is_read(&step->command))
+	if (!command_is_read(&step->command) ||
+	    (command_is_query(&step->command) && step->reply.has_old))
 		return;
 	/* The reader may continue in the store, as of this command. */
 	write_set_keep(state->evaluation->writes);

@@ -7,6 +7,7 @@ $(call library,common/engine/apply,\
     collections/ordered_value.c collections/part_prefetch.c \
     collections/removed_elements.c \
     commands/look_ahead.c commands/step.c commands/step_ownership.c \
+    commands/step_query.c \
     hashes/bucket_merge.c hashes/bucket_resize.c hashes/bucket_search.c \
     hashes/deadline_index.c hashes/field_edit.c hashes/hash_value.c \
     hashes/large_buckets.c hashes/sparse_hash.c hashes/timed_hash_value.c \
@@ -31,7 +32,7 @@ $(call unit_tests,common/engine/apply,\
     test_in_place test_node_pool test_ownership test_released_results \
     test_replay test_store_format test_transactions test_types test_write_set \
     test_writers \
-    commands/test_look_ahead \
+    commands/test_look_ahead commands/test_step_query \
     hashes/test_timed_hash \
     lists/test_list_value \
     sorted_sets/test_sorted_set_value \

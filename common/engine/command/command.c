@@ -13,6 +13,7 @@
 #include "common/engine/types/element_limit.h"
 #include "common/engine/types/elements.h"
 #include "common/engine/types/field_change.h"
+#include "common/engine/types/key_query.h"
 #include "common/engine/types/ordered_change.h"
 
 #define CONDITIONS \
@@ -177,6 +178,18 @@ check_extension(const struct command *command, struct error *err)
 }
 
 static enum status
+check_query(const struct command *command, struct error *err)
+{
+	struct key_query query;
+
+	if ((command->flags & ~(uint32_t)COMMAND_IF_CHECKED) != 0 ||
+	    command->database >= SYSTEM_DATABASE ||
+	    !key_query_decode(command->value, &query))
+		return error_set(err, STATUS_INVALID, "a malformed query");
+	return STATUS_OK;
+}
+
+static enum status
 check_sizes(const struct command *command, struct error *err)
 {
 	bool is_range = command->op == COMMAND_DELETE_RANGE;
@@ -187,6 +200,7 @@ check_sizes(const struct command *command, struct error *err)
 	size_t value_bytes_max = has_value ? VALUE_BYTES_MAX
 	    : is_slots                     ? SLOTS_VALUE_BYTES_MAX
 	    : has_second_key               ? KEY_BYTES_MAX
+	    : command_is_query(command)    ? KEY_QUERY_BYTES_MAX
 					   : 0;
 
 	if (command->key.size > KEY_BYTES_MAX)
@@ -207,6 +221,8 @@ check_sizes(const struct command *command, struct error *err)
 		return check_slots(command, err);
 	if (command->op == COMMAND_EXTENSION)
 		return check_extension(command, err);
+	if (command_is_query(command))
+		return check_query(command, err);
 	return changes ? check_edit(command, err) : STATUS_OK;
 }
 
@@ -326,8 +342,7 @@ command_system_features(const struct command *command)
 	    (command->op == COMMAND_OVERWRITE &&
 		slice_starts_with(
 		    command->key, slice_of_string(JUMP_KEY_PREFIX))))
-		return FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_APPLY_V3 |
-		    FEATURE_APPLY_V4 | FEATURE_APPLY_V5;
+		return FEATURES_APPLY_V5;
 	if (command->op == COMMAND_SLOTS)
 		return slots_features(command);
 	return FEATURE_SPACES;

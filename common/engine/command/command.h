@@ -207,6 +207,18 @@ command_put_type(const struct command *command)
 	    : (enum value_type)command->value.data[0];
 }
 
+/* Returns true for a CHECK that reads: common/engine/types/key_query.h. */
+static inline bool
+command_is_query(const struct command *command)
+{
+	return command->op == COMMAND_CHECK && command->value.size > 0;
+}
+
+/* FEATURE_APPLY_V5, with the features that it includes. */
+#define FEATURES_APPLY_V5                                       \
+	(FEATURE_SPACES | FEATURE_APPLY_V2 | FEATURE_APPLY_V3 | \
+	    FEATURE_APPLY_V4 | FEATURE_APPLY_V5)
+
 /* Implements command_features() for a string command in SYSTEM_DATABASE. */
 uint32_t command_system_features(const struct command *command);
 
@@ -224,6 +236,8 @@ command_features(const struct command *command)
 	if (command->op == COMMAND_EXTENSION)
 		return FEATURES_NUMBERED |
 		    features_of_type(command_put_type(command));
+	if (command_is_query(command))
+		return FEATURES_APPLY_V5;
 	return command->database == SYSTEM_DATABASE
 	    ? command_system_features(command)
 	    : FEATURE_SPACES;

@@ -1,9 +1,9 @@
 $(call library,common/engine/types,\
     bucket_cuts.c chunked_string.c element_limit.c elements.c \
     elements_collect.c field_change.c group_change.c group_table.c hash.c \
-    hash_fields.c hyperloglog.c large.c list.c list_hints.c members.c \
-    mutation_growth.c ordered_change.c packed.c record_search.c set.c \
-    sorted_set.c stream.c \
+    hash_fields.c hyperloglog.c key_query.c large.c list.c list_hints.c \
+    members.c mutation_growth.c ordered_change.c packed.c record_search.c \
+    set.c sorted_set.c stream.c \
     stream_encoding.c stream_groups.c tree.c tree_cut.c tree_drop.c \
     tree_ends.c tree_path.c tree_record.c tree_splice.c value_module.c \
     value_parts.c value_type.c \

@@ -4,8 +4,8 @@
 
 #include <math.h>
 
+#include "common/base/arithmetic.h"
 #include "common/engine/types/mutation_growth.h"
-#include "common/engine/types/ordered_change.h"
 #include "common/engine/types/type_encoding.h"
 
 static int
@@ -31,15 +31,15 @@ find_ranks(uint64_t count, const struct sorted_set_range *range,
 
 	first = first < 0 ? 0 : first;
 	last = last >= all ? all - 1 : last;
-	if (first <= last)
-		*out = (struct tree_range){
-		    .from = (uint64_t)first, .end = (uint64_t)last + 1};
+	if (first > last)
+		return;
+	out->from = (uint64_t)(range->is_backwards ? all - 1 - last : first);
+	out->end = out->from + (uint64_t)(last - first) + 1;
 }
 
-enum status
-sorted_set_find_range(const struct tree *tree,
-    const struct sorted_set_range *range, struct tree_range *out,
-    struct error *err)
+static enum status
+find_bounds(const struct tree *tree, const struct sorted_set_range *range,
+    struct tree_range *out, struct error *err)
 {
 	uint32_t flags = range->flags;
 	/* Ranges by member are for sets whose scores are all the same. */
@@ -52,11 +52,6 @@ sorted_set_find_range(const struct tree *tree,
 	struct tree_position from = {0};
 	struct tree_position end = {.rank = tree->count};
 
-	*out = (struct tree_range){0};
-	if ((flags & (ZSET_BY_SCORE | ZSET_BY_MEMBER)) == 0) {
-		find_ranks(tree->count, range, out);
-		return STATUS_OK;
-	}
 	if (((flags & ZSET_FROM_START) == 0 &&
 		tree_find(tree, &first, &from, err) != STATUS_OK) ||
 	    ((flags & ZSET_TO_END) == 0 &&
@@ -64,6 +59,30 @@ sorted_set_find_range(const struct tree *tree,
 		return err->code;
 	if (from.rank < end.rank)
 		*out = (struct tree_range){.from = from.rank, .end = end.rank};
+	return STATUS_OK;
+}
+
+enum status
+sorted_set_find_range(const struct tree *tree,
+    const struct sorted_set_range *range, struct tree_range *out,
+    struct error *err)
+{
+	uint64_t offset;
+	uint64_t count;
+
+	*out = (struct tree_range){0};
+	if (sorted_set_range_is_by_rank(range))
+		find_ranks(tree->count, range, out);
+	else if (find_bounds(tree, range, out, err) != STATUS_OK)
+		return err->code;
+	offset = u64_min(range->offset, out->end - out->from);
+	count = out->end - out->from - offset;
+	if (range->has_limit)
+		count = u64_min(count, range->limit);
+	out->from = range->is_backwards ? out->end - offset - count
+					: out->from + offset;
+	out->end = out->from + count;
+	out->is_backwards = range->is_backwards;
 	return STATUS_OK;
 }
 

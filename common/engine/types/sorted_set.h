@@ -10,6 +10,7 @@
 #include "common/base/attributes.h"
 #include "common/base/slice.h"
 #include "common/base/status.h"
+#include "common/engine/types/ordered_change.h"
 #include "common/engine/types/packed.h"
 #include "common/engine/types/tree.h"
 
@@ -23,16 +24,26 @@ sorted_set_compare(const struct element *a, const struct element *b)
 	return x < y ? -1 : x > y ? 1 : slice_compare(a->member, b->member);
 }
 
-/* A range, as a CUT has it: by rank, or by the scores or members of places. */
+/* A range by rank, by score or by member. A CUT sets the first five fields. */
 struct sorted_set_range {
 	uint32_t flags; /* enum sorted_set_flag */
 	int64_t first; /* negative: from the end */
 	int64_t last;
 	struct element from;
 	struct element to;
+	bool is_backwards; /* ranks and the offset count from the greatest */
+	bool has_limit;
+	uint64_t offset; /* elements of the range that are skipped */
+	uint64_t limit; /* the most that are selected after those */
 };
 
-/* Which ranks it is. */
+static inline bool
+sorted_set_range_is_by_rank(const struct sorted_set_range *range)
+{
+	return (range->flags & (ZSET_BY_SCORE | ZSET_BY_MEMBER)) == 0;
+}
+
+/* Finds the ranks that the range selects. */
 enum status sorted_set_find_range(const struct tree *tree,
     const struct sorted_set_range *range, struct tree_range *out,
     struct error *err) MUST_CHECK;

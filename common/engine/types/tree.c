@@ -2,11 +2,18 @@
 
 #include "common/base/attributes.h"
 #include "common/base/buffer.h"
+#include "common/base/text.h"
 #include "common/codec/integer.h"
 #include "common/engine/types/stream_child.h"
 
 /* The elements of a leaf that are buffered to visit them backwards. */
 #define FEW 256
+
+/*
+ * Only the leaves within this many elements of an end go through the cache.
+ * Others are seldom read again.
+ */
+#define OUTER_ELEMENTS 128u
 
 struct tree
 tree_of_packed(const struct packed *packed)
@@ -86,6 +93,49 @@ tree_open_child(const struct tree *tree, const struct tree_child *child,
 	return tree_node_open(node, tree->type, level, out, err);
 }
 
+uint32_t
+tree_node_decode(struct slice row, uint32_t level, struct tree_item *items,
+    uint32_t count_max)
+{
+	struct tree_child child = {.count = 1};
+	struct slice rest = row;
+	uint32_t count = 0;
+
+	for (uint64_t rank = 0; rest.size > 0; rank += child.count) {
+		if (count == count_max || rank > UINT32_MAX)
+			return 0;
+		items[count++] = (struct tree_item){
+		    (uint32_t)(rest.data - row.data), (uint32_t)rank};
+		if (level > 0
+			? !tree_child_take(&rest, VALUE_SORTED_SET, &child)
+			: !element_take(&rest, VALUE_SORTED_SET, &child.bound))
+			return 0;
+	}
+	return count;
+}
+
+static inline enum status
+open_root(const struct tree *tree, struct tree_node *out, struct error *err)
+{
+	*out = (struct tree_node){.row = tree->root};
+	return tree->cache == NULL
+	    ? STATUS_OK
+	    : tree->cache->open(tree->cache->context, TREE_ROOT_NUMBER,
+		  tree->level, out, err);
+}
+
+/* `is_outer`: if the child is a leaf, it is near an end of the tree. */
+static inline enum status
+open_node(const struct tree *tree, const struct tree_child *child,
+    uint32_t level, bool is_outer, struct tree_node *out, struct error *err)
+{
+	if (tree->cache != NULL && (level > 0 || is_outer))
+		return tree->cache->open(
+		    tree->cache->context, child->number, level, out, err);
+	out->items = NULL;
+	return tree_open_child(tree, child, level, &out->row, err);
+}
+
 /* Finding */
 
 /* Inlined, because a search calls it about fifty times. */
@@ -143,16 +193,60 @@ pass_children(enum value_type type, struct slice row,
 	return true;
 }
 
+/*
+ * Returns the children from the target's own on, and adds the counts of the
+ * others to *rank. Members alone need not be in order, so no binary search is
+ * possible for them.
+ */
+static inline struct slice
+skip_to_target(const struct tree_node *node, const struct tree_target *target,
+    uint64_t *rank)
+{
+	const struct tree_item *item = node->items;
+
+	if (item == NULL || target->order == TREE_BY_MEMBER)
+		return node->row;
+	for (uint32_t left = node->count; left > 1; left -= left / 2) {
+		struct slice rest =
+		    text_behind(node->row, item[left / 2].offset);
+		struct tree_child child;
+
+		if (tree_child_take(&rest, VALUE_SORTED_SET, &child) &&
+		    is_before(target, &child.bound))
+			item += left / 2;
+	}
+	*rank += item->rank;
+	return text_behind(node->row, item->offset);
+}
+
+/* Returns the items from the one that has a rank on, and adjusts the rank. */
+static inline struct slice
+skip_to_rank(const struct tree_node *node, uint64_t *rank)
+{
+	const struct tree_item *item = node->items;
+
+	if (item == NULL)
+		return node->row;
+	for (uint32_t left = node->count; left > 1; left -= left / 2)
+		if (item[left / 2].rank <= *rank)
+			item += left / 2;
+	*rank -= item->rank;
+	return text_behind(node->row, item->offset);
+}
+
 enum status
 tree_find(const struct tree *tree, const struct tree_target *target,
     struct tree_position *out, struct error *err)
 {
 	/* A constant type lets the compiler specialize the loops. */
 	bool is_set = tree->type == VALUE_SORTED_SET;
-	struct slice row = tree->root;
+	struct tree_node node;
 	uint64_t rank = 0;
 
+	if (open_root(tree, &node, err) != STATUS_OK)
+		return err->code;
 	for (uint32_t level = tree->level; level > 0; level--) {
+		struct slice row = skip_to_target(&node, target, &rank);
 		struct tree_child child;
 
 		if (is_set ? !pass_children(
@@ -160,13 +254,13 @@ tree_find(const struct tree *tree, const struct tree_target *target,
 			   : !pass_children(
 				 tree->type, row, target, &rank, &child))
 			return tree_fail(err);
-		if (tree_open_child(tree, &child, level - 1, &row, err) !=
+		if (open_node(tree, &child, level - 1, false, &node, err) !=
 		    STATUS_OK)
 			return err->code;
 	}
 	out->first = rank;
-	if (is_set ? !pass_elements(VALUE_SORTED_SET, row, target, &rank)
-		   : !pass_elements(tree->type, row, target, &rank))
+	if (is_set ? !pass_elements(VALUE_SORTED_SET, node.row, target, &rank)
+		   : !pass_elements(tree->type, node.row, target, &rank))
 		return tree_fail(err);
 	out->rank = rank;
 	return STATUS_OK;
@@ -206,11 +300,36 @@ tree_outer_leaf(const struct tree *tree, bool is_last, struct tree_end *out,
 	return STATUS_OK;
 }
 
-/* Finds the leaf of an element that is in a node, and its rank there. */
+/* Finds the child that has a rank, and makes that the rank within it. */
+static inline bool
+find_child(enum value_type type, struct slice row, uint64_t *rank,
+    struct tree_child *out)
+{
+	struct tree_child child;
+	uint64_t left = *rank;
+
+	for (;; left -= child.count) {
+		if (!tree_child_take(&row, type, &child))
+			return false;
+		if (left < child.count)
+			break;
+	}
+	*rank = left;
+	out->number = child.number;
+	return true;
+}
+
+/*
+ * For an element that is in a node: finds elements of its leaf, and its rank
+ * among them.
+ */
 static enum status
 find_leaf(const struct tree *tree, struct slice *row, uint64_t *rank,
     struct error *err)
 {
+	bool is_outer =
+	    *rank < OUTER_ELEMENTS || tree->count - *rank <= OUTER_ELEMENTS;
+	struct tree_node node;
 	struct tree_end leaf;
 
 	if (*rank + 1 == tree_inner_count(tree) && tree->level > 0 &&
@@ -221,24 +340,25 @@ find_leaf(const struct tree *tree, struct slice *row, uint64_t *rank,
 		*rank = leaf.count - 1;
 		return STATUS_OK;
 	}
-	*row = tree->root;
+	if (open_root(tree, &node, err) != STATUS_OK)
+		return err->code;
 	for (uint32_t level = tree->level; level > 0; level--) {
+		struct slice children = skip_to_rank(&node, rank);
 		const uint8_t *last = NULL;
 		struct tree_child child;
 
 		if (tree->type == VALUE_STREAM)
-			*rank -= stream_children_skip(row, *rank, &last);
-		if (!tree_child_take(row, tree->type, &child))
+			*rank -= stream_children_skip(&children, *rank, &last);
+		/* A constant type lets the compiler specialize the loop. */
+		if (tree->type == VALUE_SORTED_SET
+			? !find_child(VALUE_SORTED_SET, children, rank, &child)
+			: !find_child(tree->type, children, rank, &child))
 			return tree_fail(err);
-		while (*rank >= child.count) {
-			*rank -= child.count;
-			if (!tree_child_take(row, tree->type, &child))
-				return tree_fail(err);
-		}
-		if (tree_open_child(tree, &child, level - 1, row, err) !=
+		if (open_node(tree, &child, level - 1, is_outer, &node, err) !=
 		    STATUS_OK)
 			return err->code;
 	}
+	*row = skip_to_rank(&node, rank);
 	return STATUS_OK;
 }
 
@@ -286,6 +406,53 @@ tree_at(const struct tree *tree, uint64_t rank, struct element *out,
 		       : element_at(tree->type, row, rank, out))
 	    ? STATUS_OK
 	    : tree_fail(err);
+}
+
+/* Consumes up to *count elements of a sorted set, and subtracts them. */
+static inline bool
+consume_elements(struct slice *row, uint64_t *count)
+{
+	struct slice rest = *row;
+	struct element element;
+	uint64_t left = *count;
+
+	for (; left > 0 && rest.size > 0; left--)
+		if (!element_take(&rest, VALUE_SORTED_SET, &element))
+			return false;
+	*row = rest;
+	*count = left;
+	return true;
+}
+
+enum status
+tree_copy(const struct tree *tree, const struct tree_range *range,
+    struct tree_copy *out, struct error *err)
+{
+	uint64_t left = range->end - range->from;
+
+	out->size = 0;
+	out->fits = true;
+	while (left > 0) {
+		uint64_t rank = range->end - left;
+		const uint8_t *start;
+		struct slice row;
+		size_t size;
+
+		if (find_leaf(tree, &row, &rank, err) != STATUS_OK)
+			return err->code;
+		if (!consume_elements(&row, &rank) || row.size == 0)
+			return tree_fail(err);
+		start = row.data;
+		if (!consume_elements(&row, &left))
+			return tree_fail(err);
+		size = (size_t)(row.data - start);
+		out->fits = size <= out->capacity - out->size;
+		if (!out->fits)
+			break;
+		memcpy(out->bytes + out->size, start, size);
+		out->size += size;
+	}
+	return STATUS_OK;
 }
 
 /* Visiting */

@@ -28,6 +28,30 @@
 #include "common/engine/types/tree_record.h"
 #include "common/engine/types/value_type.h"
 
+/* Where a child or an element begins in its node. */
+struct tree_item {
+	uint32_t offset; /* in the encoded items */
+	uint32_t rank; /* the elements of the node before it */
+};
+
+/* An opened node. With `items`, a search in it is binary. */
+struct tree_node {
+	struct slice row; /* the encoded items */
+	const struct tree_item *items; /* or NULL */
+	uint32_t count; /* of `items`, at least 1 */
+};
+
+/* Stands for the root, which is not among the numbered nodes. */
+#define TREE_ROOT_NUMBER UINT32_MAX
+
+/* Decoded copies of the nodes of a sorted set. */
+struct tree_cache {
+	void *context;
+	/* Borrowed until the next call, or the next lookup. */
+	enum status (*open)(void *context, uint32_t number, uint32_t level,
+	    struct tree_node *out, struct error *err);
+};
+
 /* The storage of all nodes except the root, by node number. */
 struct tree_nodes {
 	void *context;
@@ -66,6 +90,7 @@ struct tree {
 	bool has_records; /* now or earlier, so separator keys may be records */
 	const struct tree_nodes *nodes;
 	const struct tree_editor *editor; /* or NULL: tree_editor.h */
+	const struct tree_cache *cache; /* or NULL */
 };
 
 /* Returns the tree of an inline value. */
@@ -113,6 +138,18 @@ struct tree_range {
 
 enum status tree_visit(const struct tree *tree, const struct tree_range *range,
     tree_visitor *visit, void *context, struct error *err) MUST_CHECK;
+
+/* Memory for the encoded elements of a short range. */
+struct tree_copy {
+	uint8_t *bytes;
+	size_t capacity;
+	size_t size;
+	bool fits; /* if not, `bytes` has only some of them */
+};
+
+/* Copies a range of a sorted set in ascending order, whatever its direction. */
+enum status tree_copy(const struct tree *tree, const struct tree_range *range,
+    struct tree_copy *out, struct error *err) MUST_CHECK;
 
 /* Nodes */
 
@@ -194,6 +231,13 @@ tree_child_take(
 size_t tree_child_size(enum value_type type, const struct tree_child *child);
 size_t tree_child_store(
     uint8_t *bytes, enum value_type type, const struct tree_child *child);
+
+/*
+ * Sets the items of a sorted set's node of this level, and returns their count.
+ * Returns 0 if the row is malformed, or has more than `count_max`.
+ */
+uint32_t tree_node_decode(struct slice row, uint32_t level,
+    struct tree_item *items, uint32_t count_max);
 
 /* Sets `err` for a tree that cannot be read, and returns CORRUPT. */
 enum status tree_fail(struct error *err);

@@ -314,6 +314,16 @@ open_value(struct ordered *value)
 	return true;
 }
 
+bool
+ordered_value_read(struct step *step, enum value_type type, struct ordered *out)
+{
+	out->step = step;
+	out->change = (struct ordered_change){.type = type, .op = ORDERED_READ};
+	out->was_large = out->is_changed = false;
+	out->result = GROUP_APPLIED;
+	return open_value(out) && out->tree.type == type;
+}
+
 static void
 write_packed(struct ordered *value, uint64_t deadline_ms)
 {

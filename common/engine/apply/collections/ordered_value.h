@@ -45,6 +45,13 @@ bool ordered_value_is_passed(struct step *step);
 enum status ordered_value_change(
     struct step *step, enum group_result *result, struct error *err) MUST_CHECK;
 
+/*
+ * Opens the step's value, which is absent or has this type, only to read it.
+ * Returns false if it is malformed.
+ */
+bool ordered_value_read(
+    struct step *step, enum value_type type, struct ordered *out);
+
 /* Helpers for all ordered types */
 
 /* Changes the tree, and accounts for the inserted and removed bytes. */

@@ -62,8 +62,9 @@ prefetch(const struct look_ahead *ahead, const struct evaluation *evaluation,
 		if (!slice_equal(key, last.key)) {
 			last =
 			    (struct apply_key){.key = key, .hash = hash64(key)};
-			large =
-			    is_mutation ? find_large(evaluation, &last) : NULL;
+			large = is_mutation || command_is_query(command)
+			    ? find_large(evaluation, &last)
+			    : NULL;
 			if (large == NULL)
 				keys[key_count++] = last;
 		}

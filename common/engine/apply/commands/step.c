@@ -14,6 +14,7 @@
 #include "common/engine/types/hash_fields.h"
 #include "common/engine/types/opaque.h"
 #include "common/engine/apply/apply.h"
+#include "common/engine/apply/commands/step_query.h"
 #include "common/engine/apply/strings/chunked_value.h"
 #include "common/engine/apply/hashes/deadline_index.h"
 #include "common/engine/apply/strings/edits.h"
@@ -107,10 +108,12 @@ check_fields(struct step *step)
 
 /* Returns true if the command needs a large value only in its decoded form. */
 static inline bool
-edits_collection(const struct command *command)
+opens_collection(const struct command *command)
 {
 	enum elements_op op;
 
+	if (command_is_query(command))
+		return true;
 	if (command->op != COMMAND_ELEMENTS ||
 	    command->sequence >= SEQUENCE_IS_TAG)
 		return false;
@@ -130,7 +133,7 @@ look_up(struct step *step, struct error *err)
 
 	step->lasts = write_set_find_open(evaluation->writes, key.key, key.hash,
 			  &step->entry,
-			  edits_collection(&step->command) ? &open : NULL) ==
+			  opens_collection(&step->command) ? &open : NULL) ==
 	    LOOKUP_FOUND;
 	if (step->lasts)
 		step->present = step->entry.kind == ENTRY_PUT;
@@ -610,6 +613,8 @@ evaluate_sources(
 		return move_apply_range_deletion(step, result, err);
 	if (UNLIKELY(step->command.op == COMMAND_SLOTS))
 		return move_apply_step(step, result, err);
+	if (command_is_query(&step->command))
+		return step_query_evaluate(step, result, err);
 	return STATUS_OK;
 }
 

@@ -176,6 +176,23 @@ member_scores_find(struct ordered *value, struct slice elements,
 	return STATUS_OK;
 }
 
+enum status
+member_scores_get(struct ordered *value, struct slice member,
+    struct element *out, bool *found, struct error *err)
+{
+	struct packed elements = {
+	    VALUE_SORTED_SET, UINT32_MAX, value->tree.root};
+
+	if (value->tree.level > 0 &&
+	    read_bucket(value, large_bucket_of(&value->large, member),
+		&elements, err) != STATUS_OK) {
+		value->nodes.has_failed = true;
+		return err->code;
+	}
+	*found = packed_find(&elements, member, out);
+	return STATUS_OK;
+}
+
 /* Writing */
 
 static void

@@ -43,6 +43,13 @@ struct member_scores {
 enum status member_scores_find(struct ordered *value, struct slice elements,
     struct member_scores *out, struct error *err) MUST_CHECK;
 
+/*
+ * Finds one member. Its value is borrowed until the next lookup. A failure is
+ * the store's, and sets value->nodes.has_failed.
+ */
+enum status member_scores_get(struct ordered *value, struct slice member,
+    struct element *out, bool *found, struct error *err) MUST_CHECK;
+
 /* The hash of a large sorted set, as large_buckets.h changes it. */
 void member_scores_hash(const struct ordered *value, struct bucket_change *out);
 

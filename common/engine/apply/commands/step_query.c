@@ -1,0 +1,86 @@
+#include "common/engine/apply/commands/step_query.h"
+
+#include "common/base/check.h"
+#include "common/engine/apply/collections/ordered_value.h"
+#include "common/engine/apply/sorted_sets/member_scores.h"
+#include "common/engine/command/fence.h"
+#include "common/engine/types/key_query.h"
+
+static void
+reply(struct step *step, const struct key_answer *answer)
+{
+	step->reply.has_old = true;
+	step->reply.old = key_answer_encode(answer,
+	    arena_new(step->memory,
+		KEY_ANSWER_HEAD_BYTES_MAX + answer->elements.size));
+}
+
+static void
+answer_deadline(struct step *step)
+{
+	uint64_t deadline_ms = step->entry.deadline_ms;
+
+	reply(step,
+	    &(struct key_answer){.has_key = step->present,
+		.number = deadline_ms,
+		.ttl_ms = deadline_ms == 0
+		    ? 0
+		    : deadline_ms - step->evaluation->now_ms});
+}
+
+static enum status
+find_member(void *value, struct slice member, struct element *out, bool *found,
+    struct error *err)
+{
+	return member_scores_get(value, member, out, found, err);
+}
+
+/* A malformed value gets no answer, so that its reader reports it. */
+static enum status
+answer_sorted_set(
+    struct step *step, const struct key_query *query, struct error *err)
+{
+	uint8_t memory[KEY_ANSWER_ELEMENT_BYTES_MAX];
+	struct ordered value;
+	const struct key_query_source source = {
+	    &value.tree, &value, find_member, memory};
+	struct key_answer answer;
+
+	if (step->present && step->entry.type != VALUE_SORTED_SET) {
+		reply(step,
+		    &(struct key_answer){
+			.has_key = true, .is_wrong_type = true});
+		return STATUS_OK;
+	}
+	if (!ordered_value_read(step, VALUE_SORTED_SET, &value))
+		return STATUS_OK;
+	if (key_query_answer(query, &source, &answer, err) != STATUS_OK)
+		return value.nodes.has_failed || err->code != STATUS_CORRUPT
+		    ? err->code
+		    : STATUS_OK;
+	if (!answer.is_too_long)
+		reply(step, &answer);
+	return STATUS_OK;
+}
+
+enum status
+step_query_evaluate(
+    struct step *step, enum group_result *result, struct error *err)
+{
+	struct key_query query;
+
+	CHECK(key_query_decode(step->command.value, &query));
+	/*
+	 * Only a frontend knows whether an import holds the deadline. It checks
+	 * that before it sends a required query.
+	 */
+	if (!query.is_required && step->entry.deadline_ms >= DEADLINE_HOLD_MS)
+		return STATUS_OK;
+	if (query.kind == KEY_QUERY_DEADLINE)
+		answer_deadline(step);
+	else if (answer_sorted_set(step, &query, err) != STATUS_OK)
+		return err->code;
+	if (query.is_required && !step->reply.has_old)
+		*result = GROUP_TOO_LARGE;
+	return STATUS_OK;
+}
