@@ -5,6 +5,8 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
+#include "common/base/memory_budget.h"
+#include "common/engine/reader/node_cache.h"
 #include "common/base/version.h"
 #include "common/codec/hex.h"
 #include "common/base/limits.h"
@@ -80,6 +82,8 @@ apply_settings(struct tcp_shared *tcp, struct net_options *options)
 	const struct settings *settings = tcp->front->settings;
 	const struct front_limits *limits = &tcp->front->limits;
 
+	node_cache_resize(tcp->reader.nodes,
+	    memory_budget(BUDGET_NODE_CACHE, NODE_CACHE_BYTES_MAX));
 	resp_number_set_format(
 	    settings_string(settings, CONFIG_TCP_NUMBER_FORMAT));
 	tcp->server = (struct tcp_server){
@@ -130,6 +134,7 @@ tcp_open(struct front *front, struct net_options *options)
 	random_fill(id, sizeof(id));
 	hex_format(tcp->run_id, id, sizeof(id));
 	tcp->front = front;
+	tcp->reader.nodes = node_cache_create();
 	apply_settings(tcp, options);
 	tcp->reader.view = front->reader;
 	tcp->store = tcp_reader_store(&tcp->reader);
@@ -177,6 +182,7 @@ tcp_close(void *context)
 	count_thread_close(tcp->count_thread);
 	count_cache_close(tcp->store.counts);
 	summary_cache_close(tcp->store.summaries);
+	node_cache_close(tcp->reader.nodes);
 	key_reader_deinit(&tcp->reader);
 	mem_free(tcp);
 }

@@ -20,11 +20,13 @@
 #include "common/engine/lsm/record/key_count.h"
 
 struct buffer;
+struct node_cache;
 struct view_reader;
 struct view_scan;
 
 struct key_reader {
 	struct view_reader *view; /* borrowed */
+	struct node_cache *nodes; /* borrowed; or NULL */
 	struct arena memory; /* for the stored keys of the current call */
 	/* Of the last read through tcp_reader_store() that failed; OK: none. */
 	enum status failure;

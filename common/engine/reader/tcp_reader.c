@@ -3,6 +3,7 @@
 #include "common/engine/lsm/table/table_misses.h"
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/lsm/view/view_scan.h"
+#include "common/engine/reader/node_cache.h"
 
 /* What one run of a scan copies at most, but for one entry. */
 #define PAGE_BYTES_MAX (16u << 20)
@@ -245,6 +246,22 @@ reader_position(void *context)
 	    view_reader_applied_index(reader->view)};
 }
 
+/*
+ * A new control block, a restore and an installed snapshot each bring a new
+ * view, in which a sequence may stand for other data.
+ */
+static struct node_cache *
+reader_nodes(void *context)
+{
+	const struct key_reader *reader = context;
+
+	return reader->nodes != NULL &&
+		node_cache_enter(
+		    reader->nodes, view_reader_adopted_count(reader->view))
+	    ? reader->nodes
+	    : NULL;
+}
+
 struct tcp_store
 tcp_reader_store(struct key_reader *reader)
 {
@@ -263,5 +280,6 @@ tcp_reader_store(struct key_reader *reader)
 	    .slots = reader_slots,
 	    .features = reader_features,
 	    .position = reader_position,
+	    .nodes = reader_nodes,
 	};
 }

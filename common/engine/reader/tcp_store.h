@@ -23,6 +23,7 @@
 
 struct count_cache;
 struct exact_counts;
+struct node_cache;
 struct slot_table;
 struct string_part;
 struct summary_cache;
@@ -129,6 +130,9 @@ struct tcp_store {
 
 	/* For a range check. NULL if the store is not a snapshot of a log. */
 	struct snapshot_position (*position)(void *context);
+
+	/* Returns decoded nodes for its current state. Either may be NULL. */
+	struct node_cache *(*nodes)(void *context);
 
 	/* Recent key counts of this store; NULL: none are kept. */
 	struct count_cache *counts;

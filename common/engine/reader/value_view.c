@@ -408,6 +408,23 @@ value_tree_open(struct value_tree *value)
 	return &value->tree;
 }
 
+void
+value_tree_use_cache(struct value_tree *value)
+{
+	const struct value_view *view = &value->view;
+	const struct tcp_store *store = view->buckets.store;
+
+	if (!view->is_large || view->type != VALUE_SORTED_SET ||
+	    store->nodes == NULL)
+		return;
+	value->cached = (struct cached_tree){store->nodes(store->context),
+	    store, &view->buckets.large, view->sequence};
+	if (value->cached.cache == NULL || !node_cache_admits(&value->cached))
+		return;
+	value->cache = (struct tree_cache){&value->cached, node_cache_open};
+	value->tree.cache = &value->cache;
+}
+
 enum status
 value_tree_load(struct key_reader *keys, unsigned database, struct slice key,
     struct value_tree *out, struct error *err)

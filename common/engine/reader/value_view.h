@@ -26,6 +26,7 @@
 #include "common/engine/types/packed.h"
 #include "common/engine/types/tree.h"
 #include "common/engine/reader/buckets.h"
+#include "common/engine/reader/node_cache.h"
 #include "common/engine/reader/tcp_store.h"
 
 /* ELEMENTS_TOO_LARGE: too many elements in all, or with colliding hashes. */
@@ -171,11 +172,19 @@ struct value_tree {
 	struct value_view view;
 	struct tree tree;
 	struct tree_nodes nodes;
+	struct tree_cache cache;
+	struct cached_tree cached;
 	struct arena memory; /* of value_tree_load() */
 };
 
 /* Sets `tree` from `view`, and returns it. */
 const struct tree *value_tree_open(struct value_tree *value);
+
+/*
+ * Lets the searches of an open tree use the store's decoded nodes, if that
+ * pays. They must be done before the reader is refreshed.
+ */
+void value_tree_use_cache(struct value_tree *value);
 
 /*
  * Looks up a key and opens its tree, which blocks on the disk. The tree is

@@ -1,6 +1,7 @@
 #include <stdio.h>
 
 #include "common/os/clock.h"
+#include "common/engine/reader/node_cache.h"
 #include "common/engine/reader/tcp_reader.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
@@ -55,6 +56,26 @@ find(struct fixture *fixture, const char *key, struct tcp_entry *out)
 		      slice_of_string(key), out, &found, &err),
 	    &err);
 	return found;
+}
+
+static void
+only_the_newest_view_uses_the_decoded_nodes(void)
+{
+	struct fixture fixture;
+	struct key_reader older;
+
+	fixture_init(&fixture);
+	fixture.reader.nodes = node_cache_create();
+	refresh(&fixture);
+	older = (struct key_reader){.nodes = fixture.reader.nodes,
+	    .view = view_reader_pin(fixture.reader.view)};
+	CU_ASSERT_PTR_NOT_NULL(fixture.store.nodes(&older));
+	refresh(&fixture);
+	CU_ASSERT_PTR_NOT_NULL(fixture.store.nodes(&fixture.reader));
+	CU_ASSERT_PTR_NULL(fixture.store.nodes(&older));
+	view_reader_close(older.view);
+	node_cache_close(fixture.reader.nodes);
+	fixture_deinit(&fixture);
 }
 
 static void
@@ -247,6 +268,7 @@ int
 main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
+	    SUITE_CASE(only_the_newest_view_uses_the_decoded_nodes),
 	    SUITE_CASE(entries_are_shown_with_the_time_that_remains),
 	    SUITE_CASE(scans_go_on_where_they_stopped_and_miss_nothing),
 	    SUITE_CASE(counts_go_on_where_they_stopped_and_miss_nothing),
