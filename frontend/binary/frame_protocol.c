@@ -522,7 +522,8 @@ frame_is_eligible(const struct session *session)
 }
 
 static bool
-frame_try_out(struct session *session, struct request *request)
+frame_try_out(struct session *session, struct request *request,
+    struct logged_query *query)
 {
 	struct frames *frames = session->protocol_state;
 

@@ -19,7 +19,8 @@ $(call library,frontend/redis,\
     cluster/cluster_topology.c cluster/node_role.c cluster/resp_cluster.c \
     cluster/shard_route.c cluster/slot_stats.c \
     commands/resp_bulk_mutation.c commands/resp_collections.c \
-    commands/resp_commands.c commands/resp_queue.c commands/resp_results.c \
+    commands/resp_commands.c commands/resp_query.c commands/resp_queue.c \
+    commands/resp_results.c \
     commands/resp_staged.c commands/resp_table.c commands/subscriber_counts.c \
     commands/summary_cache.c \
     commands/collections/resp_algebra.c commands/collections/resp_bulk.c \

@@ -4,6 +4,7 @@
 #include "common/engine/types/elements.h"
 #include "common/engine/types/members.h"
 #include "frontend/redis/commands/message_size.h"
+#include "frontend/redis/commands/resp_query.h"
 #include "frontend/redis/commands/transactions/multi_route.h"
 #include "frontend/redis/commands/collections/resp_bulk.h"
 #include "frontend/redis/commands/transactions/resp_transaction.h"
@@ -83,7 +84,7 @@ inspect_command(void *context, const struct resp_call *call)
 	} else if (command->kind == KIND_PUBLISH) {
 		facts->reply_may_fail |= !message_size_is_allowed(
 		    call->arguments[1], call->arguments[2]);
-	} else if (is_keyed_read(command)) {
+	} else if (is_keyed_read(command) && !resp_query_suits_multi(call)) {
 		facts->reply_may_fail |= read_may_fail(call);
 		facts->reads_without_touch |= call->session->is_no_touch &&
 		    value_type_is_collection(resp_value_type(command));

@@ -460,7 +460,8 @@ resp_answer(struct session *session, struct request *request)
 }
 
 static bool
-resp_try_out(struct session *session, struct request *request)
+resp_try_out(struct session *session, struct request *request,
+    struct logged_query *query)
 {
 	struct resp *resp = session->protocol_state;
 	struct resp_call *call = &resp->call;
@@ -471,14 +472,17 @@ resp_try_out(struct session *session, struct request *request)
 	call->cold = 0;
 	call->moves = false;
 	call->may_move = call->is_published = true;
+	/* The reads of a MULTI share one marker. */
+	call->query = resp->is_in_multi ? NULL : query;
 	answer = run_watched(resp, session, request);
+	call->query = NULL;
 	call->is_published = false;
 	resp_draws_rewind(&resp->client.draws);
 	tcp_forget_failure(resp->tcp);
 	if (tcp_task_has_begun(&resp->task))
 		tcp_task_deinit(&resp->task);
 	return answer <= ANSWER_DONE &&
-	    buffer_slice(request->out).data[0] != '-';
+	    !slice_starts_with(buffer_slice(request->out), slice_of("-", 1));
 }
 
 static void

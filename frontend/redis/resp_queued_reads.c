@@ -148,6 +148,7 @@ run_commands(struct resp *resp, const struct queued_read *read,
 	    .store = &tcp->store,
 	    .task = &task,
 	    .out = read->out,
+	    .answer = read->answer,
 	    .deferred =
 		read->out == resp->deferred.output ? &resp->deferred : NULL,
 	};

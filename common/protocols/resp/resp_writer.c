@@ -16,10 +16,14 @@ static inline uint8_t *
 put_line(uint8_t *to, char type, int64_t value)
 {
 	*to++ = (uint8_t)type;
-	if (LIKELY(value >= 0 && value < 10))
+	if (LIKELY(value >= 0 && value < 10)) {
 		*to++ = (uint8_t)('0' + value);
-	else
+	} else if (value >= 10 && value < 100) {
+		*to++ = (uint8_t)('0' + (uint8_t)value / 10);
+		*to++ = (uint8_t)('0' + (uint8_t)value % 10);
+	} else {
 		to += decimal_format(value, (char *)to);
+	}
 	*to++ = '\r';
 	*to++ = '\n';
 	return to;
@@ -71,19 +75,50 @@ resp_write_integer(struct buffer *out, int64_t value)
 	write_line(out, ':', value);
 }
 
-void
-resp_write_double(struct buffer *out, unsigned protocol, double value)
+uint8_t *
+resp_put_array(uint8_t *to, size_t count)
+{
+	return put_line(to, '*', (int64_t)count);
+}
+
+uint8_t *
+resp_put_bulk(uint8_t *to, struct slice bytes)
+{
+	to = put_line(to, '$', (int64_t)bytes.size);
+	if (bytes.size > 0)
+		memcpy(to, bytes.data, bytes.size);
+	memcpy(to + bytes.size, "\r\n", 2);
+	return to + bytes.size + 2;
+}
+
+_Static_assert(
+    sizeof("$32\r\n\r\n") + RESP_NUMBER_BYTES_MAX <= RESP_PUT_BYTES_MAX &&
+	LINE_BYTES_MAX + 2 <= RESP_PUT_BYTES_MAX,
+    "every item fits");
+
+uint8_t *
+resp_put_double(uint8_t *to, unsigned protocol, double value)
 {
 	char text[RESP_NUMBER_BYTES_MAX];
 	size_t size = resp_number_format_reply(value, text);
 
-	if (protocol < 3) {
-		resp_write_bulk(out, slice_of(text, size));
-		return;
-	}
-	buffer_append_byte(out, ',');
-	buffer_append(out, text, size);
-	buffer_append(out, "\r\n", 2);
+	if (protocol < 3)
+		to = put_line(to, '$', (int64_t)size);
+	else
+		*to++ = ',';
+	/* A copy of constant size needs no call. */
+	memcpy(to, text, sizeof(text));
+	memcpy(to + size, "\r\n", 2);
+	return to + size + 2;
+}
+
+void
+resp_write_double(struct buffer *out, unsigned protocol, double value)
+{
+	uint8_t *start = buffer_reserve(out, RESP_PUT_BYTES_MAX);
+
+	buffer_commit(
+	    out, (size_t)(resp_put_double(start, protocol, value) - start));
 }
 
 static inline uint8_t *

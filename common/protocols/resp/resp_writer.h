@@ -51,6 +51,15 @@ void resp_write_set(struct buffer *out, unsigned protocol, size_t count);
 /* What is no reply: by RESP2 an array. */
 void resp_write_push(struct buffer *out, unsigned protocol, size_t count);
 
+/*
+ * For many items with one reservation. Each function writes at `to`, and
+ * returns the end. It needs RESP_PUT_BYTES_MAX, besides the bytes of a string.
+ */
+#define RESP_PUT_BYTES_MAX 40U
+uint8_t *resp_put_array(uint8_t *to, size_t count);
+uint8_t *resp_put_bulk(uint8_t *to, struct slice bytes);
+uint8_t *resp_put_double(uint8_t *to, unsigned protocol, double value);
+
 /* What a client sends: an array of texts. */
 void
 resp_write_command(struct buffer *out, const struct slice *words, size_t count);

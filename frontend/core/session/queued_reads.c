@@ -8,9 +8,11 @@
 #include "common/codec/append.h"
 #include "common/engine/lsm/view/view_history.h"
 #include "common/engine/lsm/view/view_reader.h"
+#include "common/metrics/metrics.h"
 #include "common/net/stream_spool.h"
 #include "common/os/clock.h"
 #include "common/engine/shard/slot_table.h"
+#include "frontend/core/session/logged_query.h"
 #include "frontend/core/session/reply_source.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
@@ -202,18 +204,38 @@ may_read(struct session *session, const struct request *request)
 }
 
 static bool
-passes_trial(struct session *session, struct request *request)
+passes_trial(struct session *session, struct request *request,
+    struct logged_query *query)
 {
 	struct front *front = session->front;
+	bool has_queries =
+	    (view_reader_features(front->reader) & FEATURE_APPLY_V5) != 0;
 	bool passes;
 
+	logged_query_init(query, false);
+	/* The rate limits count the reply of the trial. */
+	query->needs_trial =
+	    session->address != NULL || cold_reads_try_now(front->cold);
 	session->is_in_trial = front->tally.lookups.ignores_keys = true;
-	passes = session->protocol->queued_reads->try_out(session, request);
+	passes = session->protocol->queued_reads->try_out(
+	    session, request, has_queries ? query : NULL);
 	session->is_in_trial = front->tally.lookups.ignores_keys = false;
 	front->tally.lookups.totals = request->lookups;
 	/* A refresh during the trial, as for its rights, may have failed. */
 	return passes && buffer_size(request->out) <= QUEUED_REPLY_BYTES_MAX &&
 	    view_reader_describe(front->reader) != NULL;
+}
+
+static bool
+submit_marker(struct session *session, const struct logged_query *query)
+{
+	struct write_client *client = session->front->write_client;
+	struct error ignored;
+
+	if (!command_is_query(&query->command))
+		return write_submit_barrier(client, &session->marker_waiter);
+	return write_submit_group(client, &query->command, 1,
+		   &session->marker_waiter, &ignored) == STATUS_OK;
 }
 
 /* The marker is in the open batch, and `request->out` has the trial's reply. */
@@ -252,6 +274,8 @@ queued_reads_offer(struct session *session, struct request *request)
 {
 	const struct queued_read_protocol *protocol =
 	    session->protocol->queued_reads;
+	struct logged_query query;
+	size_t reply_bytes;
 
 	if (protocol == NULL ||
 	    pending_writes_newest(&session->writes)->is_submitted ||
@@ -261,13 +285,12 @@ queued_reads_offer(struct session *session, struct request *request)
 		return QUEUEING_NOT_YET;
 	if (!has_room(session, request) || !may_read(session, request))
 		return QUEUEING_REFUSED;
-	if (!passes_trial(session, request))
+	if (!passes_trial(session, request, &query))
 		return QUEUEING_FAILED_TRIAL;
+	reply_bytes = u64_max(buffer_size(request->out), query.reply_bytes_max);
 	/* A postponed read has a snapshot in place of its reply. */
-	if (!session_expects(
-		session, u64_max(buffer_size(request->out), SNAPSHOT_BYTES)) ||
-	    !write_submit_barrier(
-		session->front->write_client, &session->marker_waiter))
+	if (!session_expects(session, u64_max(reply_bytes, SNAPSHOT_BYTES)) ||
+	    !submit_marker(session, &query))
 		return QUEUEING_REFUSED;
 	enqueue(session, request);
 	return QUEUEING_DONE;
@@ -275,7 +298,7 @@ queued_reads_offer(struct session *session, struct request *request)
 
 /* Replying */
 
-/* Its trial has brought the data into memory, so a miss may block. */
+/* Its trial or its query has read the data, so a miss may block. */
 static void
 run(struct session *session, const struct queued_read *read)
 {
@@ -413,10 +436,17 @@ queued_reads_reply(struct session *session, const struct pending_write *marker,
 
 	memcpy(&trial, bytes.data, sizeof(trial));
 	read.request = text_behind(bytes, sizeof(trial));
+	if (result->outcome == WRITE_EVALUATED)
+		read.answer =
+		    logged_query_answer(&result->group, result->commands);
 	/* A PUBLISH takes effect even if its client has gone. */
 	if (trial.is_local) {
 		read.reader = session->front->reader;
 		run(session, &read);
+	} else if (read.answer.size > 0) {
+		metrics_add(METRIC_GATE_QUERIES, 0, 0, 1);
+		read.reader = session->front->reader;
+		protocol->run(session, &read);
 	} else if (session->stream != NULL) {
 		read.reader = find_state(reads, &trial, result);
 		run_within_turn(session, &read, &trial);

@@ -3,7 +3,8 @@
  * are reads between them (../README.md, "Reads between writes").
  *
  * Such a read puts a marker into the batch. When the marker's result arrives,
- * the read runs on the state of the store at the marker's sequence.
+ * the read runs on the state of the store at the marker's sequence. The marker
+ * of a small read is a query, and its result usually has the answer.
  *
  * Failure  If that state is lost (view_history.h), the read fails with BUSY.
  * Threads  All on the loop's thread.
@@ -16,11 +17,14 @@
 /* A read is queued only if a write is among this many requests after it. */
 #define QUEUED_READS_AHEAD_MAX 256U
 
+struct logged_query;
+
 /* The last run of a queued read. */
 struct queued_read {
 	struct slice request; /* as encode() has written it */
 	struct view_reader *reader; /* NULL: reply with `failure` */
 	const struct error *failure;
+	struct slice answer; /* to its query; unless empty, it reads nothing */
 	struct buffer *out;
 };
 
@@ -35,9 +39,11 @@ struct queued_read_protocol {
 
 	/*
 	 * Checks the request's rights and runs it, without any effect. Returns
-	 * true if one run has written a reply that is no error.
+	 * true if one run has written a reply that is no error. Unless `query`
+	 * is NULL, the request may fill it, and then need not write a reply.
 	 */
-	bool (*try_out)(struct session *session, struct request *request);
+	bool (*try_out)(struct session *session, struct request *request,
+	    struct logged_query *query);
 
 	/* Appends all that run() needs. The request is taken afterwards. */
 	void (*encode)(struct session *session, struct request *request,

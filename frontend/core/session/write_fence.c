@@ -8,6 +8,7 @@
 #include "common/engine/reader/key_reader.h"
 #include "common/engine/types/field_change.h"
 #include "common/engine/types/hash_fields.h"
+#include "common/engine/types/key_query.h"
 #include "frontend/core/session/held_fields.h"
 #include "frontend/core/session/session.h"
 
@@ -110,7 +111,11 @@ static bool
 compares_deadlines(const struct command *command)
 {
 	struct field_change change;
+	struct key_query query;
 
+	if (command_is_query(command))
+		return key_query_decode(command->value, &query) &&
+		    query.kind == KEY_QUERY_DEADLINE;
 	if (command->op == COMMAND_EXPIRE)
 		return command->expiry_ms > 0 &&
 		    (command->flags &
@@ -168,6 +173,16 @@ note_write(struct front *front, const struct fence *fence,
 	buffer_deinit(&key);
 }
 
+/* Its batch leaves a held key to the frontend, so it is never refused. */
+static bool
+is_optional_query(const struct command *command)
+{
+	struct key_query query;
+
+	return command_is_query(command) &&
+	    key_query_decode(command->value, &query) && !query.is_required;
+}
+
 static const char *
 check_command(void *context, const void *owner, const struct command *command,
     struct batch_builder *prelude)
@@ -176,7 +191,7 @@ check_command(void *context, const void *owner, const struct command *command,
 	struct front *front = context;
 	const struct fence_set *fences = view_reader_fences(front->reader);
 
-	if (waiter->passes_fences)
+	if (waiter->passes_fences || is_optional_query(command))
 		return NULL;
 	/* The leader would commit their writes unchecked, so they run here. */
 	if (command->database == SYSTEM_DATABASE &&

@@ -26,6 +26,8 @@ struct cold_reads {
 	struct table_misses misses; /* that lookups have noted */
 	unsigned asks_left; /* COLD_ASKS */
 	unsigned writes; /* COLD_ASK_EVERY */
+	unsigned tries_left; /* like these two, for queries */
+	unsigned queries;
 	struct group *next; /* the requests waiting for `misses`, or NULL */
 	struct loop_task task; /* begins to read them */
 	struct executor *executor; /* NULL until something is cold */
@@ -200,7 +202,7 @@ cold_reads_await(
 	if (wait->place != place || cold->misses.has_moved)
 		wait->count = 0;
 	wait->place = place;
-	cold->asks_left = COLD_ASKS;
+	cold->asks_left = cold->tries_left = COLD_ASKS;
 	cold_reads_pass(cold);
 	if (wait->count >= COLD_WAITS_MAX)
 		return false;
@@ -227,6 +229,18 @@ cold_reads_ask_now(struct cold_reads *cold)
 {
 	return cold->misses.is_new || cold->asks_left > 0 ||
 	    cold->writes++ % COLD_ASK_EVERY == 0;
+}
+
+/* The period is odd, so that each of several alternating reads gets a turn. */
+bool
+cold_reads_try_now(struct cold_reads *cold)
+{
+	if (cold->tries_left > 0) {
+		cold->tries_left--;
+		return true;
+	}
+	return cold->misses.is_new ||
+	    cold->queries++ % (COLD_ASK_EVERY - 1) == 0;
 }
 
 /* Prefetches the chunks that a command edits or returns. */

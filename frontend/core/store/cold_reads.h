@@ -84,6 +84,9 @@ void cold_reads_pass(struct cold_reads *cold);
 /* Returns true if the next write's old values should be prefetched. */
 bool cold_reads_ask_now(struct cold_reads *cold);
 
+/* Likewise, true if the next query should first be tried in this process. */
+bool cold_reads_try_now(struct cold_reads *cold);
+
 /*
  * Prefetches all that storaged looks up to evaluate these commands: its one
  * thread serves all clients, and must not wait for the disk. Returns false if

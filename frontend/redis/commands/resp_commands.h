@@ -38,6 +38,7 @@
 
 struct batch_builder;
 struct identity;
+struct logged_query;
 struct resp_command;
 struct resp_deferred;
 struct resp_staging;
@@ -129,6 +130,9 @@ struct resp_call {
 	struct buffer *out;
 	struct resp_deferred *deferred; /* NULL: there is no connection */
 	struct resp_staging *staging; /* in a transaction worker; else NULL */
+	/* For a read that its batch answers: resp_query.h. */
+	struct logged_query *query; /* receives its query; or NULL */
+	struct slice answer; /* from the batch; or empty */
 	const struct resp_command *command; /* set by resp_call_find() */
 	uint32_t cold; /* the argument whose key is on the disk; 0: none */
 	bool is_script; /* a script has called it */

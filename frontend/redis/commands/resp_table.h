@@ -84,8 +84,11 @@ enum resp_flag {
 /* The permission for INFO decides, so monitoring users need no new rule. */
 #define CMD_AS_INFO CMD_BIT(45)
 
+/* A read whose query always has an answer: resp_query.h. */
+#define CMD_QUERY CMD_BIT(46)
+
 /* The number of unused flags, which are the highest. resp_table.c checks it. */
-#define CMD_FREE_FLAGS 18
+#define CMD_FREE_FLAGS 17
 
 /* Commands that code outside their handlers must recognize. */
 enum resp_kind {

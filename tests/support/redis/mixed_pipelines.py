@@ -4,6 +4,7 @@ with redis-server. Each type has a small and a large value."""
 import random
 import unittest
 from collections.abc import Sequence
+from typing import Any
 
 from support.clients.resp_client import RespClient, RespError, encode
 from support.nodes.connections import connect
@@ -23,12 +24,21 @@ WRITES = """
     MULTI; ZADD z{K} {N} {M}; INCR n{K}; EXEC |
     RENAME z1 moved; ZREVRANGE moved 0 2; EXISTS z1; RENAME moved z1 |
     SELECT 1; INCR n0; GET n0; SELECT 0"""
+# Without APPLY_V5 these take the rest of their pipeline to a script worker.
+QUERY_TRANSACTIONS = """
+    MULTI; ZINCRBY z{K} {N} {M}; ZREVRANK z{K} {M}; ZCARD z{K}; EXEC |
+    MULTI; ZREMRANGEBYSCORE z{K} {N} {N}; ZCOUNT z{K} ({N} +inf; EXEC |
+    MULTI; INCR n{K}; EXPIRETIME n{K}; TTL z{K}; ZSCORE n{K} {M}; EXEC |
+    MULTI; ZCOUNT z{K} a b; ZREM z{K} {M}; ZSCORE z{K} {M}; EXEC"""
 READS = """
     GETRANGE t{K} -20 -1 | STRLEN t{K} | BITCOUNT t{K} | GET n{K} |
     MGET n0 n1 | EXISTS n0 n1 | TYPE n{K} | EXPIRETIME n{K} | HGET h{K} {M} |
     HLEN h{K} | HMGET h{K} m0 {M} | SISMEMBER s{K} {M} | SCARD s{K} |
     SINTERCARD 2 s0 s1 | ZSCORE z{K} {M} | ZREVRANK z{K} {M} |
     ZREVRANGE z{K} 0 9 WITHSCORES | ZCOUNT z{K} 0 {N} | LRANGE l{K} 0 4 |
+    ZRANK z{K} m{N} | ZRANK n{K} {M} | ZCARD z{K} | ZRANGE z{K} -3 -1 |
+    ZRANGE z{K} {N} 200 | ZRANGE z{K} -150 {N} | ZRANGE z0 0 -1 WITHSCORES |
+    ZRANGE z{K} {N} 0 BYSCORE REV LIMIT 2 5 | ZRANGEBYSCORE z{K} 1900 {N} |
     LINDEX l{K} -1 | XLEN x{K} | XREVRANGE x{K} + - COUNT 2 |
     XREAD COUNT 2 STREAMS x{K} {N} | PING | ECHO {M} | PUBLISH channel {N} |
     MULTI; GET n{K}; ZREVRANK z{K} {M}; EXEC"""
@@ -38,11 +48,15 @@ def send_all(client: RespClient, commands: Sequence) -> None:
     client.socket.sendall(b"".join(map(encode, commands)))
 
 
+def with_error_texts(reply: Any) -> Any:
+    if isinstance(reply, list):
+        return list(map(with_error_texts, reply))
+    return str(reply) if isinstance(reply, RespError) else reply
+
+
 def receive_all(client: RespClient, count: int) -> list:
     """Returns an error as its text."""
-    replies = [client.receive() for _ in range(count)]
-    return [str(reply) if isinstance(reply, RespError) else reply
-            for reply in replies]
+    return with_error_texts([client.receive() for _ in range(count)])
 
 
 def pipelined(client: RespClient, commands: Sequence) -> list:
@@ -68,12 +82,13 @@ class MixedPipelines:
             ("RPUSH", "l1", *members),
             *(("XADD", "x1", "%d-1" % i, "f", member) for i, member in pairs)])
 
-    def draw(self, count: int) -> list:
+    def draw(self, count: int, has_apply_v5: bool = True) -> list:
         chance = self.chance
+        writes = WRITES + "|" + QUERY_TRANSACTIONS if has_apply_v5 else WRITES
         commands = []
         while len(commands) < count:
             self.last_id += 1
-            template = chance.choice(chance.choice((READS, WRITES)).split("|"))
+            template = chance.choice(chance.choice((READS, writes)).split("|"))
             text = template.format(
                 K=chance.randrange(2), M="m%d" % chance.randrange(6),
                 N=chance.randrange(ELEMENTS), I=self.last_id)

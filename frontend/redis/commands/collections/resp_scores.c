@@ -259,7 +259,7 @@ take_option(struct resp_call *call, uint32_t *index, enum range_kind *kind,
 		return resp_take_integer(call, *index - 1, &range->offset) &&
 		    resp_take_integer(call, *index, &range->limit);
 	} else if (is_any && resp_is_word(word, "rev")) {
-		range->is_backwards = true;
+		range->range.is_backwards = true;
 	} else if (*kind == RANGE_ANY && resp_is_word(word, "bylex")) {
 		*kind = RANGE_BY_MEMBER;
 	} else if (*kind == RANGE_ANY && resp_is_word(word, "byscore")) {
@@ -278,10 +278,10 @@ resp_take_range(struct resp_call *call, uint32_t index, enum range_kind kind,
 	bool is_any = kind >= RANGE_ANY;
 	bool is_swapped;
 
-	*range =
-	    (struct resp_range){.is_backwards = !is_any && range->is_backwards,
-		.may_have_scores = kind != RANGE_TO_STORE,
-		.limit = -1};
+	*range = (struct resp_range){
+	    .range.is_backwards = !is_any && range->range.is_backwards,
+	    .may_have_scores = kind != RANGE_TO_STORE,
+	    .limit = -1};
 	if (is_any)
 		kind = RANGE_ANY;
 	for (uint32_t i = index + 2; i < call->count; i++)
@@ -302,54 +302,13 @@ resp_take_range(struct resp_call *call, uint32_t index, enum range_kind kind,
 		return false;
 	}
 	/* A limit of -1 means none, and the offset is then ignored too. */
-	if (kind == RANGE_BY_RANK)
-		range->offset = 0;
-	is_swapped = range->is_backwards && kind != RANGE_BY_RANK;
+	if (kind != RANGE_BY_RANK)
+		range->range.offset = (uint64_t)range->offset;
+	range->range.has_limit = range->limit >= 0;
+	range->range.limit = (uint64_t)range->limit;
+	is_swapped = range->range.is_backwards && kind != RANGE_BY_RANK;
 	return resp_take_bounds(
 	    call, index + is_swapped, index + !is_swapped, kind, range);
-}
-
-/* Applies LIMIT to a range. */
-static void
-cut_range(const struct resp_range *range, struct tree_range *out)
-{
-	uint64_t count = out->end - out->from;
-	uint64_t offset = range->offset < 0 || (uint64_t)range->offset > count
-	    ? count
-	    : (uint64_t)range->offset;
-	uint64_t left = count - offset;
-
-	if (range->limit >= 0 && (uint64_t)range->limit < left)
-		left = (uint64_t)range->limit;
-	if (range->is_backwards) {
-		out->end -= offset;
-		out->from = out->end - left;
-	} else {
-		out->from += offset;
-		out->end = out->from + left;
-	}
-}
-
-bool
-resp_find_range(struct resp_call *call, uint32_t index,
-    const struct value_tree *set, const struct resp_range *range,
-    struct tree_range *out)
-{
-	bool is_by_rank =
-	    (range->range.flags & (ZSET_BY_SCORE | ZSET_BY_MEMBER)) == 0;
-	uint64_t count = set->tree.count;
-	struct error err;
-
-	if (sorted_set_find_range(&set->tree, &range->range, out, &err) !=
-	    STATUS_OK)
-		return resp_ordered_fail(call, index, &err);
-	/* Backwards the greatest has the rank 0. */
-	if (is_by_rank && range->is_backwards)
-		*out = (struct tree_range){
-		    .from = count - out->end, .end = count - out->from};
-	cut_range(range, out);
-	out->is_backwards = range->is_backwards;
-	return true;
 }
 
 const struct type_resp sorted_set_resp = {

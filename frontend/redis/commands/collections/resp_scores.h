@@ -66,9 +66,9 @@ enum range_kind {
 struct resp_range {
 	struct sorted_set_range range;
 	uint8_t scores[2][SCORE_BYTES]; /* of its places */
-	bool is_backwards;
 	bool may_have_scores;
 	bool has_scores; /* WITHSCORES */
+	/* The arguments of LIMIT: */
 	int64_t offset; /* negative: past the end */
 	int64_t limit; /* negative: all */
 };
@@ -82,17 +82,12 @@ bool resp_take_bounds(struct resp_call *call, uint32_t first, uint32_t last,
 
 /*
  * Like resp_take_bounds(), for a range at argument `index` and the options
- * after it. Unless the kind is RANGE_ANY, the caller sets is_backwards.
+ * after it. Unless the kind is RANGE_ANY, the caller sets the direction.
  */
 bool resp_take_range(struct resp_call *call, uint32_t index,
     enum range_kind kind, struct resp_range *range);
 
 /* Parses the range of a ZREMRANGEBY command; false after writing the error. */
 bool resp_parse_removed_range(struct resp_call *call, struct resp_range *out);
-
-/* Which elements the range is of a set: false as resp_open_ordered(). */
-bool resp_find_range(struct resp_call *call, uint32_t index,
-    const struct value_tree *set, const struct resp_range *range,
-    struct tree_range *out);
 
 #endif

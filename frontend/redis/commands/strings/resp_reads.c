@@ -1,7 +1,9 @@
 /* The commands of the Redis protocol that read the store. */
 #include "common/codec/glob.h"
 #include "common/engine/lsm/view/view_scan.h"
+#include "frontend/core/session/logged_query.h"
 #include "frontend/redis/commands/resp_handlers.h"
+#include "frontend/redis/commands/resp_query.h"
 #include "frontend/redis/commands/replies/resp_long_read.h"
 #include "frontend/redis/commands/replies/resp_multi_get.h"
 #include "frontend/redis/commands/strings/resp_string.h"
@@ -180,6 +182,28 @@ resp_run_type(struct resp_call *call)
 }
 
 /*
+ * Only a MULTI logs this query. Elsewhere the frontend is cheaper, because it
+ * need not read a long string to find its deadline.
+ */
+static bool
+find_deadline(struct resp_call *call, struct key_answer *out)
+{
+	static const struct key_query query = {.kind = KEY_QUERY_DEADLINE};
+	struct tcp_entry entry = {0};
+
+	if (call->query != NULL && call->query->is_required &&
+	    resp_query_log(call, &query))
+		return false;
+	if (call->answer.size > 0)
+		return resp_query_take_answer(call, out);
+	if (!look_up_header(call, 1, &entry, &out->has_key))
+		return false;
+	out->number = entry.deadline_ms;
+	out->ttl_ms = entry.ttl_ms;
+	return true;
+}
+
+/*
  * TTL, PTTL, EXPIRETIME, PEXPIRETIME: -2 for an absent key, -1 for one that
  * never expires.
  */
@@ -187,15 +211,14 @@ enum answer
 resp_run_ttl(struct resp_call *call)
 {
 	const char *name = call->command->name;
-	struct tcp_entry entry = {0};
+	struct key_answer answer;
 	uint64_t ms;
-	bool found;
 
-	if (!look_up_header(call, 1, &entry, &found))
+	if (!find_deadline(call, &answer))
 		return resp_unread(call);
-	ms = strstr(name, "ttl") != NULL ? entry.ttl_ms : entry.deadline_ms;
-	if (!found || ms == 0)
-		resp_write_integer(call->out, found ? -1 : -2);
+	ms = strstr(name, "ttl") != NULL ? answer.ttl_ms : answer.number;
+	if (!answer.has_key || ms == 0)
+		resp_write_integer(call->out, answer.has_key ? -1 : -2);
 	else
 		resp_write_integer(call->out,
 		    (int64_t)(name[0] == 'p' ? ms : (ms + 500) / 1000));

@@ -7,11 +7,13 @@
  * (common/engine/command/FORMAT.md, "Transactions"). A read becomes one group
  * for each of its keys, which returns the value at that point of the batch
  * (common/engine/command/read.h). After the commit the read's handler runs on
- * those values.
+ * those values. A read that is a query (resp_query.h) gets its answer instead.
  */
 #include "common/engine/command/read.h"
 #include "common/engine/command/system_keys.h"
+#include "frontend/core/session/logged_query.h"
 #include "frontend/redis/commands/collections/resp_elements.h"
+#include "frontend/redis/commands/resp_query.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/resp_results.h"
 #include "frontend/redis/commands/transactions/resp_transaction_private.h"
@@ -97,6 +99,24 @@ add_reads(struct resp_call *call)
 	return has_room;
 }
 
+/* Returns QUEUED, FULL, or REPLIED if the arguments are invalid. */
+static enum answer
+add_query(struct resp_call *call)
+{
+	struct logged_query query;
+
+	logged_query_init(&query, true);
+	call->query = &query;
+	(void)resp_call_run(call);
+	call->query = NULL;
+	if (!command_is_query(&query.command))
+		return ANSWER_REPLIED;
+	if (!batch_builder_add(call->batch, &query.command))
+		return ANSWER_FULL;
+	batch_builder_end_group(call->batch);
+	return ANSWER_QUEUED;
+}
+
 static enum status
 no_room(struct error *err)
 {
@@ -113,7 +133,7 @@ add_step(struct resp_transaction *transaction, struct step *step,
 {
 	uint32_t before = call->batch->end.group_count;
 	struct buffer reply = {0};
-	struct resp_pending pending;
+	struct resp_pending pending = {.form = STEP_QUERY};
 	enum answer answer = ANSWER_READS;
 	bool has_room = true;
 
@@ -122,6 +142,8 @@ add_step(struct resp_transaction *transaction, struct step *step,
 	call->hit_limit = false;
 	if (transaction_step_writes(call))
 		answer = resp_call_run(call);
+	else if (resp_query_suits_multi(call))
+		answer = add_query(call);
 	if (answer == ANSWER_QUEUED) {
 		step->form = pending.form;
 	} else if (answer == ANSWER_READS) {
@@ -368,7 +390,12 @@ resp_transaction_next(struct resp_transaction *transaction, struct buffer *out)
 		return false;
 	advance_groups(transaction, step);
 	if (step->form >= PENDING_FORMS) {
+		const struct step_result *result = &transaction->current_group;
+
 		transaction->lookup_count = 0;
+		transaction->call.answer = step->form == STEP_QUERY
+		    ? logged_query_answer(&result->group, result->cursor)
+		    : SLICE_EMPTY;
 		transaction_run_step(transaction, &transaction->past, out);
 		return true;
 	}

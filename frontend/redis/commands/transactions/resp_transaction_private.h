@@ -20,6 +20,7 @@
 /* Where the reply of a command comes from; continues enum pending_form. */
 enum step_form {
 	STEP_RUN = PENDING_FORMS, /* its handler, which runs after the commit */
+	STEP_QUERY, /* the same, with the batch's answer: resp_query.h */
 	STEP_TEXT, /* `texts`: the reply was known before the commit */
 	STEP_WORKER, /* the reply of the script worker */
 };
@@ -106,7 +107,7 @@ void transaction_step_set_reply(struct resp_transaction *transaction,
 void transaction_start(
     struct resp_transaction *transaction, const struct resp_call *exec);
 
-/* Writes the reply of the next step, which is a STEP_RUN or a STEP_TEXT. */
+/* Writes the reply of the next step: a STEP_RUN, STEP_QUERY or STEP_TEXT. */
 void transaction_run_step(struct resp_transaction *transaction,
     const struct tcp_store *store, struct buffer *out);
 
