@@ -51,12 +51,13 @@ MODULES := common/base common/revision common/executor common/log \
     common/engine/feed common/engine/quota common/engine/reader \
     common/protocols/workers common/protocols/binary common/protocols/commands \
     common/protocols/access common/protocols/status common/protocols/resp \
-    common/protocols/rdb common/protocols/search common/client \
-    common/client/redis common/client/library config frontend/write_client \
-    frontend/core frontend/http frontend/binary frontend/redis \
-    frontend/http/bridge frontend storaged storaged/inspect storaged/backup \
-    storaged/archive storaged/service replicator/protocol replicator/addresses \
-    replicator/keys replicator/log replicator/bootstrap replicator/transport \
+    common/protocols/rdb common/protocols/search common/sequencer \
+    common/client common/client/redis common/client/library config \
+    frontend/write_client frontend/core frontend/http frontend/binary \
+    frontend/redis frontend/http/bridge frontend storaged storaged/inspect \
+    storaged/backup storaged/archive storaged/service replicator/protocol \
+    replicator/addresses replicator/keys replicator/log replicator/bootstrap \
+    replicator/transport \
     replicator/core replicator/node replicator/audit replicator/writes \
     replicator/apply replicator/reads replicator/pubsub replicator/snapshots \
     replicator/repair replicator/membership replicator/upgrade \

@@ -32,6 +32,7 @@ ipc_rights_is_common(const struct ipc_message *request)
 	case IPC_STATE:
 	case IPC_ADOPT:
 	case IPC_FORMAT:
+	case IPC_SEQUENCE:
 		return false;
 	}
 	return false;

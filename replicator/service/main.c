@@ -137,6 +137,7 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 	case IPC_SCRIPT:
 	case IPC_SEARCH:
 	case IPC_SAVE:
+	case IPC_SEQUENCE:
 		ipc_request_reply(request, STATUS_INVALID,
 		    slice_of_string("this is the replicator, and applies no "
 				    "log itself"));
@@ -306,6 +307,12 @@ number(const struct service *service, enum config_key key)
 	return settings_u64(service->settings, key);
 }
 
+static unsigned
+count_databases(const struct settings *settings)
+{
+	return (unsigned)settings_u64_or(settings, CONFIG_DATABASES, 1);
+}
+
 static enum status
 on_settings(void *context, const struct settings *settings, struct error *err)
 {
@@ -315,6 +322,9 @@ on_settings(void *context, const struct settings *settings, struct error *err)
 
 	if (service->replicator != NULL)
 		replicator_set_budgets(service->replicator, &options);
+	if (service->writes != NULL)
+		writes_set_databases(
+		    service->writes, count_databases(settings));
 	return STATUS_OK;
 }
 
@@ -459,7 +469,8 @@ serve(
 	    .scripts = {.runtime_directory = text(service, CONFIG_RUNTIME_DIR),
 		.storaged = text(service, DERIVED_STORAGED_SOCKET),
 		.worker_count = (unsigned)settings_u64_or(
-		    service->settings, CONFIG_SCRIPT_WORKERS, 0)},
+		    service->settings, CONFIG_SCRIPT_WORKERS, 0),
+		.databases = count_databases(worker_settings(service->worker))},
 	    .find_room = find_room,
 	    .find_fences = find_fences,
 	    .on_await = on_await,

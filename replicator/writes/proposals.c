@@ -123,7 +123,7 @@ proposals_begin(struct proposals *proposals)
 }
 
 bool
-proposal_add(
+proposal_append(
     struct proposal *proposal, struct slice batch, bool has_range_check)
 {
 	struct proposals *proposals = proposal->proposals;
@@ -131,9 +131,6 @@ proposal_add(
 	struct batch decoded;
 	struct error err;
 
-	if (builder->batch_count > 0 &&
-	    bundle_builder_bytes(builder) + batch.size > PROPOSAL_BYTES_AIM)
-		return false;
 	if (!bundle_builder_add(builder, batch))
 		return false;
 	if (UNLIKELY(write_history_advance(
@@ -143,6 +140,18 @@ proposal_add(
 		    builder->buffer.data + builder->buffer.end - batch.size);
 	}
 	return true;
+}
+
+bool
+proposal_add(
+    struct proposal *proposal, struct slice batch, bool has_range_check)
+{
+	const struct bundle_builder *builder = &proposal->builder;
+
+	return (builder->batch_count == 0 ||
+		   bundle_builder_bytes(builder) + batch.size <=
+		       PROPOSAL_BYTES_AIM) &&
+	    proposal_append(proposal, batch, has_range_check);
 }
 
 static void

@@ -63,6 +63,10 @@ struct proposal *proposals_begin(struct proposals *proposals);
 bool proposal_add(
     struct proposal *proposal, struct slice batch, bool has_range_check);
 
+/* Likewise, but the bundle may grow beyond PROPOSAL_BYTES_AIM. */
+bool proposal_append(
+    struct proposal *proposal, struct slice batch, bool has_range_check);
+
 /* Proposes those that are open, also one without batches: a tick. */
 void proposals_submit(struct proposals *proposals);
 

@@ -12,7 +12,6 @@
 #include "common/engine/command/fence.h"
 #include "common/engine/command/format_floor.h"
 #include "common/ipc/ipc_server.h"
-#include "common/protocols/workers/script_batch.h"
 #include "common/protocols/workers/write_hold.h"
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
@@ -34,10 +33,6 @@
 
 /* A leader that has nothing to propose lets the time go on this often. */
 #define IDLE_TICK_MS 500
-
-/* For so long other writes wait for scripts. */
-#define SCRIPTS_HOLD_MS 5
-#define SCRIPTS_SILENCE_MS 50
 
 #define REPLY_KEEP_BYTES_MAX ((size_t)64 << 10)
 
@@ -93,7 +88,7 @@ struct writes {
 	struct loop *loop;
 	struct writes_options options;
 	struct proposals *proposals;
-	struct scripts *scripts;
+	struct sequencer *sequencer;
 	uint64_t applied_index; /* here */
 	uint64_t led_term; /* the last one in which this node has led */
 	uint64_t inherited_index; /* the log's last when that term began */
@@ -153,11 +148,11 @@ writes_create(struct loop *loop, const struct writes_options *options)
 	writes->options = *options;
 	writes->led_ms = now_ms(writes);
 	writes->proposals = proposals_create(&proposals);
-	writes->options.scripts.hold_ms = SCRIPTS_HOLD_MS;
-	writes->options.scripts.silence_ms = SCRIPTS_SILENCE_MS;
+	writes->options.scripts.hold_ms = SEQUENCER_HOLD_MS;
+	writes->options.scripts.silence_ms = SEQUENCER_SILENCE_MS;
 	writes->options.scripts.on_change = wake;
 	writes->options.scripts.context = writes;
-	writes->scripts = scripts_create(loop, &writes->options.scripts);
+	writes->sequencer = sequencer_create(loop, &writes->options.scripts);
 	writes->hold = write_hold_create(loop, release_held, writes);
 	TAILQ_INIT(&writes->all);
 	TAILQ_INIT(&writes->free);
@@ -192,10 +187,7 @@ static void
 run_scripts(
     struct writes *writes, struct write *write, const struct batch *batch)
 {
-	struct slice scripts;
-
-	if (!script_batch_find(batch, &scripts) ||
-	    !scripts_add(writes->scripts, &write->origin, scripts))
+	if (!sequencer_add(writes->sequencer, batch, NULL))
 		return;
 	move(writes, write, WRITE_RUNNING);
 	writes->options.on_await(writes->options.context);
@@ -569,6 +561,12 @@ writes_on_index(struct writes *writes, uint64_t index)
 	writes->applied_index = index;
 }
 
+void
+writes_set_databases(struct writes *writes, unsigned databases)
+{
+	sequencer_set_databases(writes->sequencer, databases);
+}
+
 bool
 writes_await_index(const struct writes *writes)
 {
@@ -587,7 +585,7 @@ await_scripts(struct writes *writes)
 		return false;
 	replicator_status(writes->options.replicator, &status);
 	/* While bundles are under way, others wait for more anyway. */
-	return scripts_advance(writes->scripts, writes->applied_index,
+	return sequencer_advance(writes->sequencer, writes->applied_index,
 	    status.last_index,
 	    proposals_count(writes->proposals) == 0 ||
 		writes->bytes[WRITE_WAITING] >= BUNDLE_BYTES_MIN);
@@ -617,26 +615,30 @@ static void
 fill(struct writes *writes, struct proposal *proposal)
 {
 	uint64_t fences = writes->options.find_fences(writes->options.context);
-	struct batch_origin origin;
-	struct slice outcome;
+	struct sequenced_batch outcome;
 	struct write *write;
 	struct batch batch;
 	struct error ignored;
 
 	/* Outcomes hold for the log as it is, so nothing may come before. */
-	while (scripts_take(writes->scripts, &origin, &outcome)) {
-		write = find_write(writes, &origin);
-		if (write == NULL || write->state != WRITE_RUNNING)
+	while (sequencer_take(writes->sequencer, &outcome)) {
+		write = find_write(writes, &outcome.original->origin);
+		/* After a refusal, a writer reuses the number. */
+		if (write == NULL || write->state != WRITE_RUNNING ||
+		    !slice_equal(write->batch, outcome.original->bytes))
 			continue;
 		move(writes, write, WRITE_WAITING);
 		if (fence_stamp_is_outdated(write->stamp, fences) ||
-		    batch_decode(outcome, &batch, &ignored) != STATUS_OK ||
-		    !proposal_add(proposal, outcome, batch.has_range_check))
+		    batch_decode(outcome.bytes, &batch, &ignored) !=
+			STATUS_OK ||
+		    !proposal_append(
+			proposal, outcome.bytes, batch.has_range_check))
 			continue;
 		ticks_note_batch(writes->ticks, &batch);
 		move(writes, write, WRITE_PROPOSED);
 		write->proposal = proposal;
 	}
+	sequencer_release(writes->sequencer);
 	TAILQ_FOREACH(write, &writes->all, link) {
 		if (write->state != WRITE_WAITING ||
 		    !(fence_stamp_is_outdated(write->stamp, fences)
@@ -663,7 +665,7 @@ propose(struct writes *writes)
 		size_t least = under_way == 0 ? 1 : BUNDLE_BYTES_MIN;
 
 		if ((writes->bytes[WRITE_WAITING] < least &&
-			!scripts_are_done(writes->scripts)) ||
+			!sequencer_is_done(writes->sequencer)) ||
 		    !proposals_may_begin(writes->proposals))
 			break;
 		fill(writes, proposals_begin(writes->proposals));
@@ -722,7 +724,8 @@ forget_scripts(struct writes *writes)
 {
 	struct write *write;
 
-	scripts_forget(writes->scripts);
+	sequencer_abort(writes->sequencer);
+	sequencer_release(writes->sequencer);
 	TAILQ_FOREACH(write, &writes->all, link)
 		if (write->state == WRITE_RUNNING)
 			move(writes, write, WRITE_WAITING);
@@ -834,7 +837,7 @@ writes_close(struct writes *writes)
 	for (size_t i = 0; i < IPC_REQUESTS_MAX; i++)
 		buffer_deinit(&writes->places[i].reply);
 	proposals_close(writes->proposals);
-	scripts_close(writes->scripts);
+	sequencer_close(writes->sequencer);
 	buffer_deinit(&writes->forward);
 	mem_free(writes);
 }

@@ -13,7 +13,7 @@
  * What the disks of the cluster have no room for (admission.h) is refused
  * before that with NO_SPACE, as far as it surely comes for the first time.
  *
- * Where scripts wait that lose to other writers (scripts.h), they run first.
+ * Contended scripts run before other writes (common/sequencer/sequencer.h).
  *
  * Writes wait until the log has the floor
  * (common/engine/command/format_floor.h). The first use of a feature above it
@@ -38,7 +38,7 @@
 #include "common/base/slice.h"
 #include "common/base/space_room.h"
 #include "common/base/status.h"
-#include "replicator/writes/scripts.h"
+#include "common/sequencer/sequencer.h"
 
 #define FORWARDED_MAX 1024
 #define FORWARDED_BYTES_MAX ((size_t)128 << 20)
@@ -57,7 +57,7 @@ struct writes_options {
 	uint64_t clock_ms; /* the store's */
 	uint32_t features; /* that the store has used */
 	uint64_t wait_ms; /* until a write is answered at the latest */
-	struct scripts_options scripts; /* where its workers are */
+	struct sequencer_options scripts; /* where its workers are */
 	struct lease_page *lease_page; /* shows frontends what is refused */
 	/* Returns what this node's disk has left. */
 	struct space_room (*find_room)(void *context);
@@ -106,6 +106,9 @@ writes_on_bundle(struct writes *writes, uint64_t term, struct slice bundle);
 
 /* This node's storaged has applied so much of the log. */
 void writes_on_index(struct writes *writes, uint64_t index);
+
+/* Changes the number of databases that scripts may write. */
+void writes_set_databases(struct writes *writes, unsigned databases);
 
 /* Whether scripts or a hold wait for that. */
 bool writes_await_index(const struct writes *writes);

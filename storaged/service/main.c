@@ -4,7 +4,8 @@
  * Job         Takes batches of writes over its nng socket, makes them durable,
  *             applies and publishes them; flushes and compacts.
  * Peers       The supervisor over descriptor 3; frontends (or the replicator)
- *             as clients of its socket. Readers need no word from it.
+ *             as clients of its socket. Readers need no word from it. On a
+ *             single node it is a client of a script worker.
  * Privileges  Writes the data and runtime directories; opens no internet
  *             socket (common/worker/sandbox.h).
  * Files       DATA/shard-N (storaged/FORMAT.md), RUNTIME/shard-N, the socket.

@@ -21,6 +21,8 @@
 #include "common/engine/lsm/view/view_path.h"
 #include "common/os/clock.h"
 #include "common/os/path.h"
+#include "common/protocols/workers/script_batch.h"
+#include "common/sequencer/sequencer.h"
 #include "common/store/store_identity.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
@@ -64,6 +66,8 @@ struct service {
 	struct linger linger;
 	struct loop_timer *linger_timer;
 	struct write_hold *hold;
+	struct sequencer *sequencer; /* empty if `replicated` */
+	struct loop_task sequencer_task;
 	struct waiting {
 		struct ipc_request *request;
 		uint64_t sequence; /* to be in tables */
@@ -123,12 +127,48 @@ commit_group(struct service *service, size_t count, struct error *err)
 	return status;
 }
 
+/* Puts a write at this place of the next group. */
+static void
+insert_write(struct service *service, size_t place, struct ipc_request *request,
+    struct slice payload)
+{
+	struct engine_request *slot = &service->requests[place];
+	size_t later = service->write_count - place;
+	struct buffer reply;
+
+	CHECK(service->write_count < GROUP_MAX);
+	reply = slot[later].reply;
+	for (size_t i = service->write_count++; i > place; i--) {
+		service->requests[i] = service->requests[i - 1];
+		service->writes[i] = service->writes[i - 1];
+	}
+	/* The message is this process's own copy: it may be stamped. */
+	*slot = (struct engine_request){
+	    .batch = (uint8_t *)(uintptr_t)payload.data,
+	    .batch_size = payload.size,
+	    .reply = reply,
+	};
+	service->writes[place] = request;
+}
+
+/* The outcomes of scripts come first, since the scripts saw no other write. */
+static void
+insert_outcomes(struct service *service)
+{
+	struct sequenced_batch outcome;
+
+	for (size_t i = 0; sequencer_take(service->sequencer, &outcome); i++)
+		insert_write(service, i, outcome.owner, outcome.bytes);
+}
+
 static void
 write_group(struct service *service)
 {
 	struct error err;
-	size_t count = service->write_count;
+	size_t count;
 
+	insert_outcomes(service);
+	count = service->write_count;
 	service->write_count = 0;
 	if (count == 0)
 		return;
@@ -155,15 +195,29 @@ write_group(struct service *service)
 			reply_error(service->writes[i], &request->error);
 		buffer_clear(&request->reply, 1 << 20);
 	}
+	sequencer_release(service->sequencer);
+	if (!sequencer_is_empty(service->sequencer))
+		loop_defer(
+		    worker_loop(service->worker), &service->sequencer_task);
 	/* A memtable that is full is flushed at once, not at the next tick. */
 	if (engine_is_due(service->engine))
 		tick(service);
 }
 
+/* Writes the group, unless it has to wait for a round of scripts. */
+static void
+advance(struct service *service)
+{
+	uint64_t sequence = engine_sequence(service->engine);
+
+	if (!sequencer_advance(service->sequencer, sequence, sequence, true))
+		write_group(service);
+}
+
 static void
 on_delay(void *context)
 {
-	write_group(context);
+	advance(context);
 }
 
 static void
@@ -173,35 +227,58 @@ on_turn_end(void *context)
 	uint32_t delay_us = engine_delay_us(service->engine);
 	uint64_t linger_ns;
 
-	if (service->write_count == 0 || loop_timer_is_running(service->delay))
+	if ((service->write_count == 0 &&
+		sequencer_is_empty(service->sequencer)) ||
+	    loop_timer_is_running(service->delay))
 		return;
 	linger_ns = linger_delay_ns(
 	    &service->linger, loop_now_ns(worker_loop(service->worker)));
-	if (delay_us > 0)
+	/* The writes of a round have had their delay before it. */
+	if (sequencer_has_round(service->sequencer))
+		advance(service);
+	else if (delay_us > 0)
 		loop_timer_start_ns(service->delay, (uint64_t)delay_us * 1000);
 	else if (linger_ns > 0)
 		loop_timer_start_ns(service->linger_timer, linger_ns);
 	else
-		write_group(service);
+		advance(service);
+}
+
+static void
+on_sequencer_change(void *context)
+{
+	struct service *service = context;
+
+	loop_defer(worker_loop(service->worker), &service->sequencer_task);
+}
+
+/* Returns true if the sequencer has taken the write, which has scripts. */
+static bool
+add_scripts(
+    struct service *service, struct ipc_request *request, struct slice payload)
+{
+	struct engine_log_state state;
+	struct error ignored;
+	struct batch batch;
+
+	if (LIKELY(!script_batch_may_be(payload)))
+		return false;
+	/* Below the floor, the store may have no place for their replies. */
+	engine_log_state(service->engine, &state);
+	return format_floor_is_in(state.features) &&
+	    batch_decode(payload, &batch, &ignored) == STATUS_OK &&
+	    sequencer_add(service->sequencer, &batch, request);
 }
 
 static void
 add_write(
     struct service *service, struct ipc_request *request, struct slice payload)
 {
-	struct engine_request *slot = &service->requests[service->write_count];
-	struct buffer reply = slot->reply;
 	struct batch_origin origin;
 	struct error ignored;
 
-	CHECK(service->write_count < GROUP_MAX);
-	/* The message is this process's own copy: it may be stamped. */
-	*slot = (struct engine_request){
-	    .batch = (uint8_t *)(uintptr_t)payload.data,
-	    .batch_size = payload.size,
-	    .reply = reply,
-	};
-	service->writes[service->write_count++] = request;
+	if (service->replicated || !add_scripts(service, request, payload))
+		insert_write(service, service->write_count, request, payload);
 	if (linger_is_active(&service->linger) &&
 	    batch_decode_origin(payload, &origin, &ignored) == STATUS_OK)
 		linger_add(&service->linger, u64_load(origin.writer));
@@ -227,6 +304,7 @@ add_hold(
 	if (!write_hold_is_pending(service->hold))
 		return;
 	loop_timer_stop(service->delay);
+	sequencer_abort(service->sequencer);
 	write_group(service);
 	write_hold_confirm(service->hold);
 }
@@ -497,6 +575,7 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
 	case IPC_SCRIPT:
 	case IPC_SEARCH:
 	case IPC_SAVE:
+	case IPC_SEQUENCE:
 		refuse(service, request);
 		break;
 	case IPC_STATUS:
@@ -623,6 +702,31 @@ open_engine(struct service *service, const struct engine_options *options,
 	return engine_open(options, &service->engine, err);
 }
 
+/* In a cluster, the replicator orders the scripts. */
+static void
+open_sequencer(struct service *service, const char *socket_path)
+{
+	const struct settings *settings = worker_settings(service->worker);
+	struct sequencer_options options = {
+	    .runtime_directory = settings_string(settings, CONFIG_RUNTIME_DIR),
+	    .storaged = socket_path,
+	    .databases =
+		(unsigned)settings_u64_or(settings, CONFIG_DATABASES, 1),
+	    .hold_ms = SEQUENCER_HOLD_MS,
+	    .silence_ms = SEQUENCER_SILENCE_MS,
+	    .on_change = on_sequencer_change,
+	    .context = service,
+	};
+
+	if (!service->replicated)
+		options.worker_count = (unsigned)settings_u64_or(
+		    settings, DERIVED_SCRIPT_PROCESSES, 0);
+	service->sequencer_task =
+	    (struct loop_task){.run = on_turn_end, .context = service};
+	service->sequencer =
+	    sequencer_create(worker_loop(service->worker), &options);
+}
+
 static enum status
 start(struct service *service, const struct engine_options *options,
     const char *socket_path, struct error *err)
@@ -644,6 +748,7 @@ start(struct service *service, const struct engine_options *options,
 	service->delay = loop_timer_create(loop, on_delay, service);
 	service->linger_timer = loop_timer_create(loop, on_delay, service);
 	service->hold = write_hold_create(loop, NULL, NULL);
+	open_sequencer(service, socket_path);
 	watch_engine(service);
 	loop_timer_start(service->tick, TICK_MS);
 	return ipc_server_create(loop, &server, &service->server, err);
@@ -767,6 +872,9 @@ service_close(struct service *service)
 		return;
 	ipc_server_close(service->server);
 	write_hold_close(service->hold);
+	sequencer_close(service->sequencer);
+	loop_task_cancel(
+	    worker_loop(service->worker), &service->sequencer_task);
 	remote_backup_close(service->backup);
 	loop_timer_close(service->tick);
 	loop_timer_close(service->delay);

@@ -1,9 +1,12 @@
 /* The payloads of SCRIPT. A request that decodes encodes to the same bytes. */
 #include "common/codec/append.h"
+#include "common/engine/command/batch.h"
 #include "common/engine/command/key_space.h"
+#include "common/protocols/workers/script_batch.h"
 #include "common/protocols/workers/script_change.h"
 #include "common/protocols/workers/script_counts.h"
 #include "common/protocols/workers/script_message.h"
+#include "common/sequencer/outcome.h"
 #include "frontend/redis/commands/keys/scan_cursor.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -62,6 +65,35 @@ decode_change(struct slice notes)
 	(void)script_taken_find(notes);
 }
 
+/* An outcome has the groups of its batch, whatever the worker replies. */
+static void
+build_outcome(struct slice reply, uint32_t count, uint32_t group_count)
+{
+	const struct outcome_source source = {
+	    .group_count = group_count, .script_count = count, .reply = reply};
+	struct batch_builder builder = {0};
+	struct outcomes outcomes;
+
+	outcomes_init(&outcomes, "/nonexistent");
+	outcomes_begin(&outcomes, 1, 16);
+	CHECK(!outcomes_build(&outcomes, &source, &builder) ||
+	    builder.end.group_count == group_count);
+	outcomes_deinit(&outcomes);
+	batch_builder_deinit(&builder);
+}
+
+static void
+find_scripts(struct slice input)
+{
+	bool may_be = script_batch_may_be(input);
+	struct slice scripts;
+	struct batch batch;
+	struct error err;
+
+	CHECK(may_be || batch_decode(input, &batch, &err) != STATUS_OK ||
+	    !script_batch_find(&batch, &scripts));
+}
+
 static void
 take_reply(struct slice input)
 {
@@ -82,6 +114,10 @@ take_reply(struct slice input)
 	    script_reply_check(input, count, &refusals, &err) != STATUS_OK)
 		return;
 	(void)script_refusals_find_damage(refusals);
+	if (count > 0) {
+		build_outcome(input, count, 1);
+		build_outcome(input, count, 1U + count);
+	}
 	for (; count > 0; count--) {
 		script_result_take(&input, &result);
 		of_one = script_refusals_decode(&refusals);
@@ -115,6 +151,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	take_request(slice_of(data, size));
 	take_reply(slice_of(data, size));
+	find_scripts(slice_of(data, size));
 	decode_cursor(slice_of(data, size));
 	decode_change(slice_of(data, size));
 	return 0;

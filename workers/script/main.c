@@ -5,7 +5,8 @@
  *             and replies with their writes. It writes nothing itself: the
  *             frontend does, on the condition that the data that the script
  *             read is unchanged.
- * Peers       The supervisor over descriptor 3; frontends on its socket.
+ * Peers       The supervisor over descriptor 3; frontends and the sequencer
+ *             (common/sequencer) on its socket.
  * Privileges  Reads the data and the runtime directory; cannot create a file,
  *             connect to a socket or start a program (common/worker/sandbox.h).
  * Signals     SIGTERM requests a restart; SIGINT and SIGHUP are ignored.
@@ -54,6 +55,15 @@ struct late_reply {
 };
 #define LATE_REPLIES_MAX 16
 
+/* A SCRIPT or a SEQUENCE. */
+struct round_request {
+	enum script_round_kind kind;
+	uint64_t number;
+	uint32_t place;
+	struct slice scripts;
+	uint32_t count;
+};
+
 struct script_worker {
 	struct view_reader *view;
 	struct pin_timer *pin_timer;
@@ -72,7 +82,9 @@ struct script_worker {
 	struct buffer reply;
 	struct late_reply late[LATE_REPLIES_MAX];
 	unsigned late_count; /* of all; the next one replaces the oldest */
-	uint64_t last_round; /* by its number */
+	/* Of the only SEQUENCE that can continue the last round: */
+	uint64_t last_round;
+	uint32_t next_place;
 	struct usage_reader usage;
 	struct lookups lookups;
 	bool has_reported; /* a damaged table, since the last tick */
@@ -163,7 +175,7 @@ static void
 discard_round(struct script_worker *scripts, struct ipc_request *request)
 {
 	scripts->reader.failure = STATUS_OK;
-	scripts->last_round = 0;
+	scripts->next_place = 0;
 	buffer_clear(&scripts->reply, KEEP_BYTES_MAX);
 	ipc_request_reply(request, STATUS_NOT_FOUND,
 	    slice_of_string("the scripts have to run again"));
@@ -180,9 +192,17 @@ is_import(struct slice payload)
 }
 
 static void
-run_scripts(struct script_worker *scripts, struct ipc_request *request,
-    uint64_t round, struct slice payload, uint32_t count)
+refuse_to_continue(struct ipc_request *request)
 {
+	ipc_request_reply(request, STATUS_CONFLICT,
+	    slice_of_string("the scripts have to begin a new round"));
+}
+
+static void
+run_scripts(struct script_worker *scripts, struct ipc_request *request,
+    const struct round_request *round)
+{
+	enum script_round_result result;
 	bool is_awaited;
 	bool is_done;
 	struct error err;
@@ -191,7 +211,7 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 		ipc_request_reply(request, err.code, slice_of_string(err.text));
 		return;
 	}
-	(void)view_reader_show_held(scripts->view, is_import(payload));
+	(void)view_reader_show_held(scripts->view, is_import(round->scripts));
 	scripts->request = request;
 	subscription_reader_invalidate(scripts->subscriptions);
 	script_round_set_cursors(scripts->round, scripts->cursors);
@@ -200,10 +220,10 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 		scripts->write_status, clock_monotonic_ms(&clock_system)),
 	    scripts->usage.page);
 	script_watchdog_start();
-	is_done = script_round_run(scripts->round, payload,
-	    round == scripts->last_round, view_reader_now_ms(scripts->view),
-	    &scripts->reply);
-	scripts->last_round = round;
+	result = script_round_run(scripts->round, round->scripts, round->kind,
+	    view_reader_now_ms(scripts->view), &scripts->reply);
+	scripts->last_round = round->number;
+	scripts->next_place = round->place + 1;
 	script_watchdog_stop();
 	sync_point("scripts-ran");
 	lookups_flush_keys(&scripts->lookups);
@@ -211,15 +231,36 @@ run_scripts(struct script_worker *scripts, struct ipc_request *request,
 		discard_round(scripts, request);
 		return;
 	}
-	report_damage(scripts, is_done ? count : 1);
+	if (result == SCRIPT_ROUND_REFUSED) {
+		refuse_to_continue(request);
+		return;
+	}
+	is_done = result == SCRIPT_ROUND_DONE;
+	report_damage(scripts, is_done ? round->count : 1);
 	is_awaited = !is_done && is_wanted(scripts);
 	ipc_request_reply(request, STATUS_OK, buffer_slice(&scripts->reply));
 	if (is_awaited)
-		late_keep(scripts, round);
+		late_keep(scripts, round->number);
 	buffer_clear(&scripts->reply, KEEP_BYTES_MAX);
 	/* Another worker may get the next command, and need the memory. */
 	if (!is_done)
 		mem_release_unused();
+}
+
+/* Decodes all but the scripts. Returns false for any other message. */
+static bool
+decode_request(
+    enum ipc_type type, struct slice payload, struct round_request *out)
+{
+	*out = (struct round_request){.scripts = payload};
+	if (!u64_take(&out->scripts, &out->number))
+		return false;
+	if (type != IPC_SEQUENCE)
+		return type == IPC_SCRIPT;
+	if (!u32_take(&out->scripts, &out->place))
+		return false;
+	out->kind = out->place == 0 ? SCRIPT_ROUND_FIRST : SCRIPT_ROUND_NEXT;
+	return true;
 }
 
 static void
@@ -227,19 +268,23 @@ on_request(void *context, struct ipc_request *request, enum ipc_type type,
     struct slice payload)
 {
 	struct script_worker *scripts = context;
-	uint64_t round;
-	uint32_t count;
+	struct round_request round;
 	struct error err;
 
-	if (type != IPC_SCRIPT || !u64_take(&payload, &round))
+	if (!decode_request(type, payload, &round))
 		ipc_request_reply(request, STATUS_INVALID,
 		    slice_of_string("this worker only runs scripts"));
-	else if (script_request_check(payload, &count, &err) != STATUS_OK)
+	else if (script_request_check(round.scripts, &round.count, &err) !=
+	    STATUS_OK)
 		ipc_request_reply(request, err.code, slice_of_string(err.text));
-	else if (count == 0)
-		late_give(scripts, request, round);
+	else if (round.count == 0)
+		late_give(scripts, request, round.number);
+	else if (round.place > 0 &&
+	    (round.number != scripts->last_round ||
+		round.place != scripts->next_place))
+		refuse_to_continue(request);
 	else
-		run_scripts(scripts, request, round, payload, count);
+		run_scripts(scripts, request, &round);
 }
 
 /* The worker */

@@ -15,6 +15,7 @@
 #include "common/codec/checksum.h"
 #include "common/engine/apply/write_set.h"
 #include "common/engine/command/range_check.h"
+#include "common/protocols/workers/script_batch.h"
 #include "frontend/core/expiry/event_classes.h"
 
 #define BUCKETS_MIN 64u
@@ -82,6 +83,8 @@ clear_keys(struct overlay *overlay)
 	overlay->pooled_bytes = 0;
 	overlay->commit_bytes = 0;
 	overlay->range_count = 0;
+	overlay->is_kept = false;
+	overlay->place = 0;
 	overlay->has_large = false;
 	overlay->has_additions = false;
 	overlay->has_field_deadlines = false;
@@ -189,10 +192,44 @@ overlay_reset(struct overlay *overlay, uint64_t now_ms)
 	begin_round(overlay, now_ms);
 }
 
+/*
+ * The written parts of a large collection fit only the other parts of the same
+ * snapshot. For any other key, the conditions reveal a newer version.
+ */
 static bool
 can_continue(const struct overlay *overlay)
 {
-	return overlay->range_count == 0 && !overlay->has_large;
+	const struct tcp_store *snapshot = &overlay->snapshot;
+
+	return overlay->is_kept &&
+	    (!overlay->has_large || snapshot->position == NULL ||
+		snapshot->position(snapshot->context).sequence ==
+		    overlay->ranges_read.snapshot.sequence);
+}
+
+/* Returns a written key as the next round sees it. */
+static struct overlay_key
+carry(struct overlay *overlay, const struct overlay_key *key, uint64_t now_ms)
+{
+	return (struct overlay_key){.name = key->name,
+	    .value = key->value,
+	    .writer = key->is_dirty ? script_set_id(overlay->place,
+					  overlay_set_of(overlay, key->script))
+				    : key->writer,
+	    .deadline_ms = key->deadline_ms,
+	    .value_size = key->value_size,
+	    .commit_bytes = key->commit_bytes,
+	    .hash = key->hash,
+	    .script = NO_INDEX,
+	    .type = key->type,
+	    .database = key->database,
+	    .is_carried = true,
+	    .may_expire = key->is_present && key->deadline_ms != 0 &&
+		key->deadline_ms >= now_ms,
+	    .is_pooled = key->is_pooled,
+	    .is_written = true,
+	    .is_present = key->is_present,
+	    .is_large = key->is_large};
 }
 
 bool
@@ -202,45 +239,34 @@ overlay_continue(struct overlay *overlay, uint64_t now_ms)
 
 	if (!can_continue(overlay))
 		return false;
-	overlay_copy_held(overlay);
 	for (uint32_t i = 0; i < overlay->count; i++) {
-		const struct overlay_key key = overlay->keys[i];
+		const struct overlay_key *key = &overlay->keys[i];
 
 		/* A key that no commit has changed must be checked again. */
-		if (!key.is_written ||
-		    (key.is_dirty && !overlay_key_is_changed(&key)))
-			continue;
-		overlay->keys[count++] = (struct overlay_key){.name = key.name,
-		    .value = key.value,
-		    .deadline_ms = key.deadline_ms,
-		    .value_size = key.value_size,
-		    .commit_bytes = key.commit_bytes,
-		    .hash = key.hash,
-		    .script = NO_INDEX,
-		    .type = key.type,
-		    .database = key.database,
-		    .is_pooled = key.is_pooled,
-		    .is_written = true,
-		    .is_present = key.is_present,
-		    .has_new_deadline = key.deadline_ms != 0};
+		if (key->is_carried || overlay_key_is_changed(key))
+			overlay->keys[count++] = carry(overlay, key, now_ms);
 	}
 	overlay->count = count;
+	overlay->is_kept = false;
+	overlay->place++;
 	begin_round(overlay, now_ms);
 	return true;
 }
 
 void
-overlay_trim(struct overlay *overlay)
+overlay_trim(struct overlay *overlay, bool keeps_writes)
 {
 	bool is_large = overlay->value_bytes - overlay->pooled_bytes +
 		overlay->pool.memory.size_bytes + buffer_size(&overlay->log) >=
 	    TRIM_BYTES_MIN;
 
 	buffer_clear(&overlay->reply, KEEP_BYTES_MAX);
-	if (is_large || !can_continue(overlay))
-		clear_keys(overlay);
-	else
+	overlay->is_kept =
+	    keeps_writes && !is_large && overlay->range_count == 0;
+	if (overlay->is_kept)
 		overlay_copy_held(overlay);
+	else
+		clear_keys(overlay);
 	if (is_large)
 		buffer_deinit(&overlay->log);
 }

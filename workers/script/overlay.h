@@ -52,9 +52,10 @@ void overlay_read_budget(struct overlay *overlay);
 void overlay_reset(struct overlay *overlay, uint64_t now_ms);
 
 /*
- * Begins a round whose commits apply only directly after those of the previous
- * round. Its scripts read the earlier writes as if the snapshot had them.
- * Returns false if that round deleted a range or wrote a large collection.
+ * Begins a round whose commits directly follow those of the previous round. Its
+ * scripts read the earlier writes as if the snapshot had them, and its commits
+ * name the sets that made those writes (script_dependency_encode()). Returns
+ * false if the writes were not kept, or do not fit the current snapshot.
  */
 bool overlay_continue(struct overlay *overlay, uint64_t now_ms) MUST_CHECK;
 
@@ -124,7 +125,10 @@ uint32_t overlay_set_of(struct overlay *overlay, uint32_t script);
 enum status overlay_commit(struct overlay *overlay, uint32_t set,
     struct batch_builder *out, struct error *err) MUST_CHECK;
 
-/* Frees memory after the commits. The next round may then lack the writes. */
-void overlay_trim(struct overlay *overlay);
+/*
+ * Frees memory after the commits. With `keeps_writes`, those stay for
+ * overlay_continue(), unless they are very large or have deleted a range.
+ */
+void overlay_trim(struct overlay *overlay, bool keeps_writes);
 
 #endif

@@ -14,6 +14,7 @@
 #include "common/base/arithmetic.h"
 #include "common/engine/command/growth.h"
 #include "common/engine/types/field_change.h"
+#include "common/protocols/workers/script_batch.h"
 #include "workers/script/mutation_writer.h"
 #include "workers/script/net_change.h"
 #include "workers/script/overlay_private.h"
@@ -64,7 +65,7 @@ struct commit {
 	uint64_t replay_bytes; /* of the keys that are not merged */
 	uint64_t rebuild_bytes; /* of those that are */
 	uint64_t rewritten_bytes; /* by all keys, except for their rebuilds */
-	bool has_changes;
+	bool has_changes; /* or another reason to commit */
 	bool has_large;
 	bool has_merged_keys;
 	bool has_whole_value; /* among the net changes */
@@ -76,16 +77,27 @@ refuse_size(struct error *err)
 	return error_set(err, STATUS_INVALID, OVERLAY_ERROR_BATCH);
 }
 
+/* A scan sees the carried keys without using them. */
+static bool
+scans_carried_keys(const struct commit *commit)
+{
+	return commit->overlay->place > 0 && commit->set == 0 &&
+	    buffer_size(&commit->overlay->ranges_read.list) > 0;
+}
+
 static void
 summarize(struct commit *commit)
 {
 	const struct overlay *overlay = commit->overlay;
 	const struct overlay_key *key = overlay_first_key(overlay, commit->set);
 
-	commit->has_changes = overlay->range_count > 0;
+	commit->has_changes =
+	    overlay->range_count > 0 || scans_carried_keys(commit);
 	for (; key != NULL; key = overlay_next_key(overlay, key)) {
 		/* The check makes the frontend expire it: write_fence.h. */
 		commit->has_changes |= key->has_held_expiry;
+		/* Even a read is valid only if that key's commit succeeds. */
+		commit->has_changes |= key->is_carried;
 		if (!key->is_dirty)
 			continue;
 		commit->dirty_count++;
@@ -108,8 +120,50 @@ check_of(const struct overlay_key *key)
 		command.flags = key->sequence == 0 ? COMMAND_IF_ABSENT
 						   : COMMAND_IF_SEQUENCE;
 		command.sequence = key->sequence;
+	} else if (key->may_expire) {
+		command.flags = COMMAND_IF_PRESENT;
 	}
 	return command;
+}
+
+/* Depends on the key's writer, unless `last` is that already. */
+static bool
+add_dependency(
+    const struct commit *commit, const struct overlay_key *key, uint32_t *last)
+{
+	struct buffer name = {0};
+	struct command command;
+	bool has_room;
+
+	if (!key->is_carried || overlay_key_is_part(key) ||
+	    key->writer == *last)
+		return true;
+	*last = key->writer;
+	command = script_dependency_encode(key->writer, &name);
+	has_room = batch_builder_add(commit->out, &command);
+	buffer_deinit(&name);
+	return has_room;
+}
+
+/* Adds the conditions on earlier sets of a continued round, and on ranges. */
+static bool
+add_preconditions(const struct commit *commit)
+{
+	const struct overlay *overlay = commit->overlay;
+	const struct overlay_key *key = overlay_first_key(overlay, commit->set);
+	uint32_t last = NO_INDEX;
+	bool has_room = true;
+
+	if (scans_carried_keys(commit))
+		for (uint32_t i = 0; i < overlay->count && has_room; i++)
+			has_room =
+			    add_dependency(commit, &overlay->keys[i], &last);
+	else if (overlay->place > 0)
+		for (; key != NULL && has_room;
+		     key = overlay_next_key(overlay, key))
+			has_room = add_dependency(commit, key, &last);
+	return has_room &&
+	    overlay_ranges_add_checks(overlay, commit->set, commit->out);
 }
 
 static bool
@@ -121,7 +175,7 @@ add_checks(const struct commit *commit)
 	for (; key != NULL; key = overlay_next_key(overlay, key)) {
 		const struct command check = check_of(key);
 
-		if (key->is_checked && !batch_builder_add(commit->out, &check))
+		if (check.flags != 0 && !batch_builder_add(commit->out, &check))
 			return false;
 	}
 	return true;
@@ -149,7 +203,7 @@ commit_values(const struct commit *commit, struct error *err)
 
 	if (!commit->has_changes)
 		return STATUS_OK;
-	if (!overlay_ranges_add_checks(overlay, commit->set, commit->out) ||
+	if (!add_preconditions(commit) ||
 	    (has_ranges && !(add_checks(commit) && add_ranges(commit))))
 		return refuse_size(err);
 	for (; key != NULL; key = overlay_next_key(overlay, key)) {
@@ -162,7 +216,7 @@ commit_values(const struct commit *commit, struct error *err)
 		if (overlay_key_is_changed(key))
 			has_room =
 			    net_change_add_value(key, command, commit->out);
-		else if (key->is_checked && !has_ranges)
+		else if (command.flags != 0)
 			has_room = batch_builder_add(commit->out, &command);
 		if (!has_room)
 			return refuse_size(err);
@@ -400,8 +454,8 @@ commit_commands(struct commit *commit, struct error *err)
 
 	if (has_log && choose_merged_keys(commit, err) != STATUS_OK)
 		return err->code;
-	if (!overlay_ranges_add_checks(overlay, commit->set, commit->out) ||
-	    !add_checks(commit) || !add_field_clock(commit) ||
+	if (!add_preconditions(commit) || !add_checks(commit) ||
+	    !add_field_clock(commit) ||
 	    !(has_log ? overlay_log_replay(overlay, commit->set,
 			    commit->has_merged_keys, commit->out)
 		      : add_ranges(commit)))

@@ -47,7 +47,11 @@ struct overlay_key {
 		uint8_t *value; /* owned; if is_present */
 		struct cell *cell; /* if is_held */
 	};
-	uint64_t sequence; /* in the snapshot, if is_checked; 0: absent */
+	union {
+		uint64_t
+		    sequence; /* in the snapshot, if is_checked; 0: absent */
+		uint32_t writer; /* if is_carried: script_set_id() */
+	};
 	uint64_t deadline_ms;
 	uint32_t value_size; /* 0 if is_held */
 	uint32_t commit_bytes; /* its part of overlay.commit_bytes */
@@ -62,6 +66,8 @@ struct overlay_key {
 	uint8_t type; /* enum value_type */
 	uint16_t database;
 	bool is_checked : 1; /* read from the snapshot */
+	bool is_carried : 1; /* written by a round that this one continues */
+	bool may_expire : 1; /* it was carried over with a future deadline */
 	bool was_large : 1; /* in the snapshot */
 	bool is_written : 1; /* the overlay hides the snapshot's entry */
 	bool is_present : 1; /* written, and not deleted */
@@ -115,6 +121,8 @@ struct overlay {
 	bool is_disk_short;
 	bool has_additions; /* more than removals; known on a short disk */
 	bool has_events;
+	bool is_kept; /* for overlay_continue() */
+	uint32_t place; /* the number of rounds that this one continues */
 	uint64_t taken_bytes; /* overlay_taken_bytes() */
 	/* Keys */
 	struct arena names;

@@ -691,7 +691,7 @@ refuse_last(struct script_round *round, const struct error *err)
 /* Encodes the reply of the round. A slow script has a reply of its own. */
 static void
 conclude(struct script_round *round, uint32_t total, bool has_ended,
-    struct buffer *reply)
+    bool keeps_writes, struct buffer *reply)
 {
 	uint32_t last = round->count - 1;
 	bool is_slow = round->is_slow != 0;
@@ -712,7 +712,8 @@ conclude(struct script_round *round, uint32_t total, bool has_ended,
 			refuse_last(round, &err);
 		run_again(round, first, first == last);
 	}
-	overlay_trim(round->overlay);
+	overlay_trim(
+	    round->overlay, keeps_writes && !is_slow && !round->has_discarded);
 	script_commands_trim(round->commands);
 	write_reply(round, first, is_slow ? round->count : total, reply);
 }
@@ -759,9 +760,9 @@ clear_results(struct script_round *round)
 	}
 }
 
-bool
-script_round_run(struct script_round *round, struct slice scripts, bool goes_on,
-    uint64_t now_ms, struct buffer *reply)
+enum script_round_result
+script_round_run(struct script_round *round, struct slice scripts,
+    enum script_round_kind kind, uint64_t now_ms, struct buffer *reply)
 {
 	struct script_request request;
 	uint32_t total = 0;
@@ -771,11 +772,12 @@ script_round_run(struct script_round *round, struct slice scripts, bool goes_on,
 	round->is_slow = 0;
 	round->is_stopped = 0;
 	interpreter_clear_stop(round->interpreter);
-	if (!goes_on || round->has_discarded ||
-	    !overlay_continue(round->overlay, now_ms))
-		overlay_reset(round->overlay, now_ms);
 	round->has_discarded = false;
-	round->is_continued = goes_on;
+	round->is_continued = kind == SCRIPT_ROUND_NEXT;
+	if (!round->is_continued)
+		overlay_reset(round->overlay, now_ms);
+	else if (!overlay_continue(round->overlay, now_ms))
+		return SCRIPT_ROUND_REFUSED;
 	for (; script_request_next(&scripts, &request); total++) {
 		if (total == 1)
 			first_bytes = overlay_commit_bytes(round->overlay);
@@ -790,7 +792,14 @@ script_round_run(struct script_round *round, struct slice scripts, bool goes_on,
 		else
 			round->outcomes[total].is_done = false;
 	}
-	conclude(round, total, has_ended, reply);
+	conclude(round, total, has_ended, kind != SCRIPT_ROUND_ALONE, reply);
 	clear_results(round);
-	return round->is_slow == 0;
+	if (round->is_slow != 0)
+		return SCRIPT_ROUND_SLOW;
+	/* The error of an aborted script may be due to the earlier writes. */
+	if (round->is_continued && round->has_discarded) {
+		buffer_clear(reply, KEEP_BYTES_MAX);
+		return SCRIPT_ROUND_REFUSED;
+	}
+	return SCRIPT_ROUND_DONE;
 }

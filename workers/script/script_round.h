@@ -26,6 +26,18 @@ struct tcp_server;
 struct tcp_store;
 struct usage_page;
 
+enum script_round_kind {
+	SCRIPT_ROUND_ALONE,
+	SCRIPT_ROUND_FIRST, /* the next round may continue it */
+	SCRIPT_ROUND_NEXT, /* likewise, and it reads the writes of the last */
+};
+
+enum script_round_result {
+	SCRIPT_ROUND_DONE,
+	SCRIPT_ROUND_SLOW, /* the reply covers only the slow script */
+	SCRIPT_ROUND_REFUSED, /* it cannot continue the last one; no reply */
+};
+
 struct script_round *script_round_create(const struct tcp_store *store,
     const struct tcp_server *server, struct subscription_reader *subscriptions);
 void script_round_close(struct script_round *round);
@@ -35,11 +47,11 @@ void script_round_read_budget(struct script_round *round);
 
 /*
  * Runs the scripts of a checked request, which has at least one, and appends
- * the reply. Returns false if a script was slow: the reply then covers only
- * that script. With `goes_on` the round reads the writes of the previous one.
+ * the reply to an empty buffer.
  */
-bool script_round_run(struct script_round *round, struct slice scripts,
-    bool goes_on, uint64_t now_ms, struct buffer *reply);
+enum script_round_result
+script_round_run(struct script_round *round, struct slice scripts,
+    enum script_round_kind kind, uint64_t now_ms, struct buffer *reply);
 
 /* Applies to the rounds that follow: overlay_set_disk_short(). */
 void script_round_set_shortage(struct script_round *round, bool is_disk_short,

@@ -339,6 +339,19 @@ batch_decode_origin(
 	return status;
 }
 
+bool
+batch_peek(struct slice bytes, struct command *out)
+{
+	struct batch batch = {0};
+	struct error ignored;
+	bool group_end;
+
+	return decode_header(bytes, &batch, &ignored) == STATUS_OK &&
+	    batch.commands.size > 0 &&
+	    take_command(batch.commands.data, bytes.data + bytes.size, out,
+		&group_end) != NULL;
+}
+
 uint32_t
 batch_features(struct slice bytes)
 {

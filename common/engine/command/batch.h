@@ -72,6 +72,12 @@ enum status batch_decode(
 enum status batch_decode_origin(
     struct slice bytes, struct batch_origin *out, struct error *err) MUST_CHECK;
 
+/*
+ * Decodes only the first command, without validating it or the others. Returns
+ * false if there is none.
+ */
+bool batch_peek(struct slice bytes, struct command *out);
+
 /* Returns the features that a batch with a valid header announces. */
 uint32_t batch_features(struct slice bytes);
 

@@ -68,7 +68,7 @@
 #define SCAN_CURSOR_KEY_PREFIX "scan/"
 /* A large value before its move to a client key: staged_key.h. */
 #define STAGED_KEY_PREFIX "staged:"
-/* The reply of scripts that the leader ran: replicator/writes/README.md. */
+/* The marks and replies of sequenced scripts: common/sequencer/README.md. */
 #define SCRIPT_MARK_KEY_PREFIX "scripts/"
 
 /* Keys that only give a command its meaning, and are never stored */
@@ -94,7 +94,7 @@
  */
 #define RANGE_CHECK_KEY_PREFIX "function/:ranges"
 /*
- * A group carries scripts to the leader:
+ * A group carries scripts to the sequencer:
  * common/protocols/workers/script_batch.h.
  */
 #define SCRIPT_BATCH_KEY "scripts"

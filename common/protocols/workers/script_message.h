@@ -2,9 +2,7 @@
  * script_message - the payloads of SCRIPT: the scripts that a frontend sends to
  * a script worker, and the outcome of each. All integers are little-endian.
  *
- * A request begins with a u64 number. The number is unique, unless the request
- * continues the previous one: then its scripts see the writes of that request,
- * and its results are valid only after those. For each script there follows:
+ * A request begins with a unique u64 number. For each script there follows:
  *
  *     u8   bits: 1 the text is the digest of a cached script; 2 read-only;
  *          4 the client speaks RESP3; 8 the client has restricted rights;
@@ -73,6 +71,11 @@
  * u32 index, counted from 0. The other scripts must be resent to another
  * worker. The outcome of the slow script alone is the reply to a request that
  * contains only the number of the original request.
+ *
+ * A SEQUENCE has the number of a sequencer's round, then the u32 place of its
+ * batch in that round, from 0, and then the scripts. They see the writes of the
+ * earlier places, and each commit names the sets that it depends on
+ * (script_batch.h). CONFLICT says that the batch has to begin a new round.
  *
  * Failure    INVALID for malformed bytes.
  * Ownership  Decoded values borrow the bytes.

@@ -50,7 +50,7 @@ struct script_call {
 	bool runs_alone;
 	bool is_slow; /* it was slow in some attempt */
 	unsigned defeats; /* conflicts with other writers */
-	bool stays; /* it timed out on the leader, so it runs locally */
+	unsigned sequencer_defeats; /* those of them in a sequencer's round */
 	uint64_t ticket; /* of the keys that it has reserved, or TICKET_NONE */
 	unsigned reserved; /* how often it has reserved keys */
 	unsigned losses; /* workers that died while they had it */

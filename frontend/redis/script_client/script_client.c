@@ -2,7 +2,7 @@
  * A request becomes a call in the waiting queue. When the commits of the
  * previous round are done, and its clients have had time to return, work_run()
  * gathers waiting calls into a round and sends it to a free script worker, or
- * sends contended calls to the leader. The worker's reply goes to
+ * passes contended calls to script_sequencing.h. The worker's reply goes to
  * script_commit.h, and calls that conflicted are queued again. A timer fails
  * overdue calls, and moves the others away from a slow script.
  */
@@ -60,16 +60,6 @@
 #define ROUND_BYTES_MAX (4u << 20)
 
 /*
- * In a cluster, a script that has conflicted DEFEATS_MAX times runs on the
- * leader. All other scripts follow it for CONTENDED_MS, because they would
- * conflict too. A leader that runs none of them is not tried again for
- * REFUSED_MS.
- */
-#define DEFEATS_MAX 2
-#define CONTENDED_MS 1000
-#define REFUSED_MS 100
-
-/*
  * Scripts with local consistency wait this long for the commits of an earlier
  * round, which may lack a quorum.
  */
@@ -116,7 +106,6 @@ struct script_client {
 	struct worker_loads loads;
 	struct script_gate gate;
 	uint64_t settled_ms; /* when a round last began with no commit due */
-	uint64_t contended_ms; /* until then scripts go to the leader */
 	struct loop_task work;
 	struct loop_timer *tick;
 	/* For awaits_input(): */
@@ -232,6 +221,7 @@ script_client_create(struct tcp_shared *tcp)
 	    .context = client};
 	client->commits.builders = (struct value_builders){
 	    .front = tcp->front, .on_again = requeue, .context = client};
+	TAILQ_INIT(&client->commits.sequencing.calls);
 	TAILQ_INIT(&client->commits.held);
 	TAILQ_INIT(&client->commits.done);
 	script_gate_init(&client->gate, tcp->front->reads, on_settled, client);
@@ -377,6 +367,18 @@ note_sent(struct script_client *client, const struct script_calls *calls)
 	client->is_round_open = true;
 }
 
+/* Returns true if the call may follow `count` others of this total size. */
+static bool
+fits(const struct script_call *call, uint32_t count, size_t bytes,
+    enum script_selection selection)
+{
+	if (selection == SELECT_FOR_SEQUENCER)
+		return script_sequencing_takes(call, bytes);
+	return count == 0 ||
+	    (!call->runs_alone &&
+		bytes + buffer_size(&call->request) <= ROUND_BYTES_MAX);
+}
+
 /* Moves those that go now to `calls`; the message has their requests. */
 static uint32_t
 fill_round(struct script_client *client, struct script_calls *calls,
@@ -407,10 +409,7 @@ fill_round(struct script_client *client, struct script_calls *calls,
 		if (call->resp->scripts.full_round == client->last_round ||
 		    !script_gate_admits(&client->gate, call, calls, selection))
 			continue;
-		if (count > 0 &&
-		    (call->runs_alone ||
-			buffer_size(message) + buffer_size(&call->request) >
-			    ROUND_BYTES_MAX))
+		if (!fits(call, count, buffer_size(message), selection))
 			break;
 		TAILQ_REMOVE(&client->waiting, call, link);
 		TAILQ_INSERT_TAIL(calls, call, link);
@@ -479,40 +478,24 @@ is_running(const struct script_client *client)
 	return false;
 }
 
-/* Returns true if the queued scripts should run on the leader. */
+/* Returns false if the next call is not for the sequencer. */
 static bool
-is_contended(struct script_client *client)
-{
-	const struct front *front = client->tcp->front;
-	const struct script_call *first = TAILQ_FIRST(&client->waiting);
-	uint64_t now_ms = loop_now_ms(client->loop);
-
-	/* The leader would not heed a reservation, or a size limit. */
-	if (front->reads == NULL || front->has_reservations ||
-	    front->usage.page->has_closed_quota || first == NULL ||
-	    first->stays || now_ms < client->commits.refused_ms + REFUSED_MS)
-		return false;
-	/* After recent contention, one conflict is enough. */
-	if (first->defeats >= DEFEATS_MAX ||
-	    (first->defeats > 0 &&
-		now_ms < client->contended_ms + CONTENDED_MS))
-		client->contended_ms = now_ms + CONTENDED_MS;
-	return now_ms < client->contended_ms && !first->runs_alone;
-}
-
-static void
-send_to_leader(struct script_client *client)
+send_to_sequencer(struct script_client *client)
 {
 	struct script_calls calls;
 	struct slice scripts;
 	uint64_t number;
 
 	TAILQ_INIT(&calls);
-	if (fill_round(client, &calls, SELECT_FOR_LEADER) == 0)
-		return;
+	if (!script_sequencing_is_wanted(
+		&client->commits, TAILQ_FIRST(&client->waiting)) ||
+	    fill_round(client, &calls, SELECT_FOR_SEQUENCER) == 0)
+		return false;
 	scripts = buffer_slice(&client->message);
 	(void)u64_take(&scripts, &number);
-	script_commit_by_leader(&client->commits, &calls, scripts);
+	script_sequencing_send(
+	    &client->commits, &calls, scripts, client->gather.sent_count);
+	return true;
 }
 
 static void
@@ -607,9 +590,7 @@ work_run(void *context)
 	 */
 	if (first->defeats > 0 && first->due_ms <= loop_now_ms(client->loop))
 		fail_overdue(client);
-	if (is_contended(client))
-		send_to_leader(client);
-	else
+	if (!send_to_sequencer(client))
 		send_round(client, SELECT_PERMITTED);
 }
 
@@ -996,8 +977,8 @@ submit_call(struct resp *resp, struct script_request *request,
 	    resp, request->only_loads || write_intent_exists(&resp->call));
 	/*
 	 * An extended request may load or flush the worker's scripts, and a
-	 * leader would commit without the system writes. An import reads other
-	 * deadlines than the clients do.
+	 * sequencer would commit without the system writes. An import reads
+	 * other deadlines than the clients do.
 	 */
 	call->runs_alone = request->is_extended || system_writes != NULL ||
 	    resp->session->waiter.passes_fences;

@@ -4,9 +4,9 @@
 #include "common/base/mem_release.h"
 #include "common/engine/command/batch.h"
 #include "common/engine/command/catalog_flush.h"
-#include "common/protocols/workers/script_batch.h"
 #include "common/protocols/workers/script_message.h"
 #include "common/loop/loop.h"
+#include "common/metrics/metrics.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/session.h"
@@ -15,6 +15,7 @@
 #include "frontend/redis/script_client/script_admission.h"
 #include "frontend/redis/script_client/script_gate.h"
 #include "frontend/redis/script_client/script_reservation.h"
+#include "frontend/redis/script_client/script_sequencing.h"
 #include "frontend/redis/script_client/script_stats.h"
 #include "frontend/redis/script_client/script_system_writes.h"
 #include "frontend/core/session/staging.h"
@@ -81,9 +82,8 @@ set_free(struct script_set *set)
 	mem_free(set);
 }
 
-/* Counts the result of one pending group. */
-static void
-count_result(struct script_commits *commits)
+void
+script_commits_count_result(struct script_commits *commits)
 {
 	if (--commits->due == 0)
 		commits->on_settled(commits->context);
@@ -123,6 +123,7 @@ script_commits_deinit(struct script_commits *commits)
 	struct script_set *set = LIST_FIRST(&commits->all);
 
 	value_builders_close(&commits->builders);
+	script_sequencing_deinit(&commits->sequencing);
 	while (set != NULL) {
 		struct script_set *next = LIST_NEXT(set, all_link);
 
@@ -137,7 +138,7 @@ on_barrier(struct write_waiter *waiter, const struct write_result *result)
 {
 	struct script_set *set = (struct script_set *)waiter;
 
-	count_result(set->commits);
+	script_commits_count_result(set->commits);
 	run_again(set, true);
 	set_free(set);
 }
@@ -235,7 +236,7 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 {
 	struct script_set *set = (struct script_set *)waiter;
 
-	count_result(set->commits);
+	script_commits_count_result(set->commits);
 	if (set->is_listed)
 		TAILQ_REMOVE(&set->commits->done, set, link);
 	/* A script that needed no commit does not fail with its texts. */
@@ -453,8 +454,8 @@ submit(struct script_set *set, struct slice bytes, struct error *err)
 		return STATUS_OK;
 	}
 	script_admission_count(&set->calls, batch_cursor_at_start(&commands));
-	script_reservation_plan(set->commits->front, TAILQ_FIRST(&set->calls),
-	    &commands, &set->keys);
+	script_reservation_plan(
+	    TAILQ_FIRST(&set->calls), &commands, &set->keys);
 	if (!staging_helps(&commands))
 		return submit_commands(set, &commands, err);
 	set->staging =
@@ -554,13 +555,28 @@ settle_set(struct script_set *set, struct slice batch)
 		has_texts |= script_system_writes_exist(call);
 	}
 	has_cursors = save_cursors(set);
-	/* If the leader has run the scripts, only their texts are left. */
+	/* If the sequencer has run the scripts, only their texts are left. */
 	if (!writes || set->is_done) {
 		finish_set(set, has_texts, has_cursors);
 	} else if (submit(set, batch, &err) != STATUS_OK) {
 		script_calls_fail(&set->calls, &err);
 		set_free(set);
 	}
+}
+
+static void
+settle_sequenced_set(struct script_set *set, enum script_fate fate)
+{
+	const struct script_call *call;
+
+	if (fate != SCRIPT_FATE_APPLIED) {
+		script_sequencing_fail(set->commits, &set->calls, fate);
+		set_free(set);
+		return;
+	}
+	TAILQ_FOREACH(call, &set->calls, link)
+		metrics_add(METRIC_SCRIPTS_SEQUENCED, 0, 0, 1);
+	settle_set(set, SLICE_EMPTY);
 }
 
 static void
@@ -596,7 +612,11 @@ take_apart(struct script_commits *commits, struct script_calls *calls,
 		struct slice batch;
 
 		script_batch_take(&reply, &batch);
-		settle_set(sorting.sets[i], batch);
+		if (!is_done)
+			settle_set(sorting.sets[i], batch);
+		else
+			settle_sequenced_set(sorting.sets[i],
+			    script_sequencing_take_fate(commits, i, batch));
 	}
 	mem_free(sorting.sets);
 }
@@ -608,101 +628,9 @@ script_commit(struct script_commits *commits, struct script_calls *calls,
 	take_apart(commits, calls, reply, refusals, false);
 }
 
-/* Running on the leader */
-
-/* The leader did not run the scripts: run them locally for a while. */
-static void
-refuse(struct script_set *set)
-{
-	struct script_commits *commits = set->commits;
-
-	commits->refused_ms = loop_now_ms(commits->front->loop);
-	commits->on_again(commits->context, &set->calls);
-}
-
-/* The scripts were too slow for the leader, or their values need staging. */
-static void
-take_back(struct script_set *set)
-{
-	struct script_call *call;
-
-	TAILQ_FOREACH(call, &set->calls, link)
-		call->stays = true;
-	run_again(set, true);
-}
-
-static void
-on_leaders_result(
-    struct write_waiter *waiter, const struct write_result *result)
-{
-	static const struct write_result lost = {.outcome = WRITE_UNKNOWN,
-	    .status = STATUS_UNKNOWN,
-	    .reason = "it was applied, but its reply is lost"};
-	struct script_set *set = (struct script_set *)waiter;
-	struct script_commits *commits = set->commits;
-	const struct script_call *call;
-	struct slice refusals;
-	struct slice reply;
-	uint32_t count = 0;
-	struct error ignored;
-
-	TAILQ_FOREACH(call, &set->calls, link)
-		count++;
-	count_result(commits);
-	/*
-	 * A leader that has no outcome in time appends the group as it was
-	 * sent, and that fails without any effect.
-	 */
-	if (result->outcome == WRITE_NOT_APPLIED ||
-	    (result->outcome == WRITE_EVALUATED &&
-		script_batch_is_untouched(&result->group)))
-		refuse(set);
-	else if (result->outcome == WRITE_EVALUATED &&
-	    (has_lost(result) || result->group.result == GROUP_TOO_LARGE))
-		take_back(set);
-	else if (result->outcome == WRITE_UNKNOWN ||
-	    result->group.result != GROUP_APPLIED)
-		script_calls_deliver(&set->calls, result);
-	else if (!script_batch_reply(
-		     &result->group, result->commands, &reply) ||
-	    script_reply_check(reply, count, &refusals, &ignored) != STATUS_OK)
-		script_calls_deliver(&set->calls, &lost);
-	else
-		take_apart(commits, &set->calls, reply, refusals, true);
-	set_free(set);
-}
-
-static bool
-add_scripts(struct batch_builder *batch, const void *scripts)
-{
-	return script_batch_add(batch, *(const struct slice *)scripts);
-}
-
 void
-script_commit_by_leader(struct script_commits *commits,
-    struct script_calls *calls, struct slice scripts)
+script_commit_sequenced(struct script_commits *commits,
+    struct script_calls *calls, struct slice reply, struct slice refusals)
 {
-	/*
-	 * A separate write client, so that other writes do not queue after
-	 * them.
-	 */
-	struct write_client *client =
-	    write_client_sibling(commits->front->write_client);
-	struct script_set *set = mem_new(sizeof(*set));
-	struct error ignored;
-
-	set->waiter.on_result = on_leaders_result;
-	set->commits = commits;
-	LIST_INSERT_HEAD(&commits->all, set, all_link);
-	TAILQ_INIT(&set->calls);
-	TAILQ_CONCAT(&set->calls, calls, link);
-	if (write_submit(client, add_scripts, &scripts, &set->waiter,
-		&ignored) != STATUS_OK) {
-		refuse(set);
-		set_free(set);
-		return;
-	}
-	commits->due++;
-	/* Keep the groups of other clients out of this batch. */
-	write_client_turn(client);
+	take_apart(commits, calls, reply, refusals, true);
 }

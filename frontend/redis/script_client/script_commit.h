@@ -6,13 +6,14 @@
  * that has conflicted, and is likely to conflict again, reserves the keys that
  * it read (frontend/core/session/reservations.h).
  *
- * Private to script_client.c.
+ * Private to this directory.
  */
 #ifndef FRONTEND_REDIS_SCRIPT_CLIENT_SCRIPT_COMMIT_H
 #define FRONTEND_REDIS_SCRIPT_CLIENT_SCRIPT_COMMIT_H
 
 #include "common/base/slice.h"
 #include "frontend/redis/script_client/script_call.h"
+#include "frontend/redis/script_client/script_sequencing.h"
 #include "frontend/redis/script_client/value_builder.h"
 
 struct front;
@@ -30,8 +31,8 @@ struct script_commits {
 	/* Sets with local reads, which wait only for texts or cursors. */
 	TAILQ_HEAD(, script_set) done;
 	struct value_builders builders;
-	unsigned due; /* groups */
-	uint64_t refused_ms; /* when the leader last ran none of our scripts */
+	struct script_sequencing sequencing;
+	unsigned due; /* groups, and script batches */
 };
 
 /*
@@ -41,13 +42,12 @@ struct script_commits {
 void script_commit(struct script_commits *commits, struct script_calls *calls,
     struct slice reply, struct slice refusals);
 
-/*
- * Sends `calls`, whose requests are in `scripts`, to run on the leader, and
- * empties the list. They are requeued if the leader does not run them, or if
- * they conflict even there.
- */
-void script_commit_by_leader(struct script_commits *commits,
-    struct script_calls *calls, struct slice scripts);
+/* Likewise for the reply of an outcome, whose writes are not to submit. */
+void script_commit_sequenced(struct script_commits *commits,
+    struct script_calls *calls, struct slice reply, struct slice refusals);
+
+/* Counts the result of something that was `due`. */
+void script_commits_count_result(struct script_commits *commits);
 
 /* Requeues the scripts that a reservation has held back. */
 void script_commits_resume(struct script_commits *commits);

@@ -145,7 +145,7 @@ script_gate_admits(const struct script_gate *gate,
 {
 	if (script_gate_is_held(call) || !is_in_order(call, round))
 		return false;
-	if (gate->reads == NULL || selection == SELECT_FOR_LEADER)
+	if (gate->reads == NULL || selection == SELECT_FOR_SEQUENCER)
 		return true;
 	if (selection == SELECT_LOCAL && call->consistency != CONSISTENCY_LOCAL)
 		return false;

@@ -36,7 +36,7 @@ struct script_gate {
 enum script_selection {
 	SELECT_PERMITTED,
 	SELECT_LOCAL, /* of those, the ones with local consistency */
-	SELECT_FOR_LEADER, /* the leader needs no permit */
+	SELECT_FOR_SEQUENCER, /* it needs no permit */
 };
 
 void script_gate_init(struct script_gate *gate, struct reads *reads,

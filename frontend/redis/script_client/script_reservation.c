@@ -4,6 +4,7 @@
 #include "common/loop/loop.h"
 #include "frontend/core/session/reservations.h"
 #include "frontend/core/worker/front.h"
+#include "frontend/redis/script_client/script_sequencing.h"
 
 /*
  * A group of this size reserves its keys after its first conflict: the more it
@@ -31,16 +32,15 @@
 #define RESERVED_MS_MIN 300U
 
 /*
- * A light set conflicts twice before it reserves. In a cluster it then tries
- * the leader, which is cheaper, and reserves only if that fails too.
+ * After two conflicts a light set tries the sequencer, which is cheaper. It
+ * reserves only if that fails too.
  */
 void
-script_reservation_plan(const struct front *front,
-    const struct script_call *first, const struct batch *commands,
-    struct buffer *keys)
+script_reservation_plan(const struct script_call *first,
+    const struct batch *commands, struct buffer *keys)
 {
-	if (first->defeats >= (front->reads != NULL ? 2 : 1) ||
-	    first->is_slow || commands->command_count >= HEAVY_COMMANDS ||
+	if (script_sequencing_should_reserve(first) || first->is_slow ||
+	    commands->command_count >= HEAVY_COMMANDS ||
 	    commands->commands.size >= HEAVY_BYTES)
 		reservation_keys_add(keys, batch_cursor_at_start(commands));
 }
@@ -57,8 +57,8 @@ script_reservation_make(
 	if (first->reserved == RESERVATIONS_MAX) {
 		reservations_end(reservations, first->ticket);
 		first->ticket = TICKET_NONE;
-		/* The leader holds back all writers, so try it again. */
-		first->stays = false;
+		/* The sequencer holds back all writers, so try it again. */
+		first->sequencer_defeats = 0;
 		return false;
 	}
 	/*

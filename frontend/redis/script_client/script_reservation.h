@@ -14,9 +14,8 @@
 struct front;
 
 /* Appends what the set is to reserve, if anything, should it conflict. */
-void script_reservation_plan(const struct front *front,
-    const struct script_call *first, const struct batch *commands,
-    struct buffer *keys);
+void script_reservation_plan(const struct script_call *first,
+    const struct batch *commands, struct buffer *keys);
 
 /* Call after a conflict. Returns true if it has reserved the planned keys. */
 bool script_reservation_make(

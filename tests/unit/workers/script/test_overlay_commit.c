@@ -12,6 +12,7 @@
 #include "common/engine/command/batch.h"
 #include "common/engine/command/key_space.h"
 #include "common/engine/feed/change.h"
+#include "common/protocols/workers/script_batch.h"
 #include "common/protocols/workers/script_message.h"
 #include "workers/script/script_round.h"
 #include "frontend/core/call/tcp_call.h"
@@ -49,6 +50,7 @@ static const struct tcp_server server = {.databases = 16,
 struct fixture {
 	struct memory_store *store;
 	struct script_round *round;
+	enum script_round_kind kind; /* of the next round */
 	struct buffer message;
 	struct slice reply; /* of the last script */
 	struct batch commit; /* likewise */
@@ -109,8 +111,10 @@ run_script(struct fixture *fixture, const char *text)
 	script_request_add(
 	    &request, &(struct script_request){.text = buffer_slice(&source)});
 	buffer_clear(&fixture->message, 0);
-	CU_ASSERT_TRUE(script_round_run(fixture->round, buffer_slice(&request),
-	    false, NOW_MS, &fixture->message));
+	CU_ASSERT_EQUAL_FATAL(
+	    script_round_run(fixture->round, buffer_slice(&request),
+		fixture->kind, NOW_MS, &fixture->message),
+	    SCRIPT_ROUND_DONE);
 	rest = buffer_slice(&fixture->message);
 	script_result_take(&rest, &result);
 	script_batch_take(&rest, &batch);
@@ -250,12 +254,18 @@ add_random_step(struct buffer *text, struct rng *rng)
 	"local v = ('x'):rep(1024):rep(1024) for i = 1, 65 do c('set', 'b', " \
 	"v) end c('del', 'b') "
 
+static unsigned long
+count_steps(void)
+{
+	const char *steps = getenv("COMMIT_STEPS");
+
+	return steps != NULL ? strtoul(steps, NULL, 10) : 10;
+}
+
 static void
 check_random_scripts(bool has_events)
 {
-	const char *steps = getenv("COMMIT_STEPS");
-	unsigned long step_count =
-	    steps != NULL ? strtoul(steps, NULL, 10) : 10;
+	unsigned long step_count = count_steps();
 	struct rng rng = rng_seeded(suite_seed() + has_events);
 	struct fixture fixture;
 
@@ -293,6 +303,81 @@ static void
 random_scripts_commit_what_they_saw_with_events(void)
 {
 	check_random_scripts(true);
+}
+
+#define CONTINUED_ROUNDS 4
+
+/* Applies the commit of a continued round, and writes the mark of its set. */
+static void
+apply_continued(struct fixture *fixture, uint32_t place, struct slice commit)
+{
+	struct buffer key = {0};
+	struct command mark =
+	    script_dependency_encode(script_set_id(place, 0), &key);
+	struct error err;
+
+	fixture->commit = (struct batch){0};
+	if (commit.size > 0)
+		ASSERT_OK(batch_decode(commit, &fixture->commit, &err), &err);
+	apply_commit(fixture);
+	mark.op = COMMAND_PUT;
+	mark.flags = 0;
+	write_command(fixture, &mark);
+	buffer_deinit(&key);
+}
+
+/* The store gets the commits only after the last of the rounds. */
+static void
+check_continued_rounds(struct fixture *fixture, struct rng *rng)
+{
+	struct buffer commits[CONTINUED_ROUNDS] = {0};
+	struct buffer text = {0};
+	struct buffer seen = {0};
+
+	for (unsigned i = 0; i < CONTINUED_ROUNDS; i++) {
+		buffer_printf(&text,
+		    "do math.randomseed(%u) local r = math.random "
+		    "local function k() return ({'h', 's', 'z', 'l', "
+		    "'x'})[r(5)] end local function p(name, ...) "
+		    "if name ~= 'flushdb' then redis.pcall(name, ...) end end ",
+		    (unsigned)rng_below(rng, INT32_MAX));
+		for (uint64_t left = 1 + rng_below(rng, 4); left > 0; left--)
+			add_random_step(&text, rng);
+		buffer_printf(&text, "end %s%c",
+		    i + 1 < CONTINUED_ROUNDS ? "" : "return state()", '\0');
+		fixture->kind = i == 0 ? SCRIPT_ROUND_FIRST : SCRIPT_ROUND_NEXT;
+		run_script(fixture, (const char *)text.data);
+		CU_ASSERT_EQUAL(fixture->reply.data[0], '$');
+		buffer_append_slice(&commits[i], fixture->commit.bytes);
+		buffer_deinit(&text);
+	}
+	buffer_append_slice(&seen, fixture->reply);
+	for (unsigned i = 0; i < CONTINUED_ROUNDS; i++) {
+		apply_continued(fixture, i, buffer_slice(&commits[i]));
+		buffer_deinit(&commits[i]);
+	}
+	fixture->kind = SCRIPT_ROUND_ALONE;
+	run_script(fixture, "return state()");
+	expect_reply(fixture, buffer_slice(&seen), "continued rounds");
+	buffer_deinit(&seen);
+}
+
+static void
+continued_rounds_commit_what_they_saw(void)
+{
+	struct rng rng = rng_seeded(suite_seed());
+	struct fixture fixture;
+
+	for (unsigned has_events = 0; has_events < 2; has_events++) {
+		set_up(&fixture, has_events);
+		for (unsigned long step = 0; step < count_steps() / 2; step++) {
+			if (step % 5 == 0)
+				(void)check_commit(
+				    &fixture, "c('flushall') " FILL);
+			check_continued_rounds(&fixture, &rng);
+		}
+		tear_down(&fixture);
+	}
 }
 
 static void
@@ -439,6 +524,7 @@ main(int argc, char **argv)
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(random_scripts_commit_what_they_saw),
 	    SUITE_CASE(random_scripts_commit_what_they_saw_with_events),
+	    SUITE_CASE(continued_rounds_commit_what_they_saw),
 	    SUITE_CASE(a_busy_collection_commits_only_its_changes),
 	    SUITE_CASE(a_rename_beside_a_merged_key_does_not_copy),
 	    SUITE_CASE(rewriting_too_much_is_refused_before_the_commit),

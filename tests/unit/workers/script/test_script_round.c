@@ -8,6 +8,7 @@
 #include "common/codec/append.h"
 #include "common/engine/command/batch.h"
 #include "common/protocols/workers/script_counts.h"
+#include "common/protocols/workers/script_batch.h"
 #include "common/protocols/workers/script_message.h"
 #include "common/pubsub/subscription_reader.h"
 #include "common/protocols/access/rights.h"
@@ -30,8 +31,17 @@ struct fixture {
 	struct buffer reply;
 	struct slice refusals;
 	uint32_t count;
-	bool goes_on; /* the next round, with the last one */
+	enum script_round_kind kind; /* of the next round */
 };
+
+/* The memory store has no position of its own. */
+static struct snapshot_position position;
+
+static struct snapshot_position
+read_position(void *context)
+{
+	return position;
+}
 
 static void
 set_up(struct fixture *fixture)
@@ -40,6 +50,7 @@ set_up(struct fixture *fixture)
 
 	*fixture = (struct fixture){.store = memory_store_create()};
 	reads = memory_store_reads(fixture->store);
+	reads.position = read_position;
 	fixture->subscriptions = subscription_reader_create("/nonexistent", 1);
 	fixture->round =
 	    script_round_create(&reads, &server, fixture->subscriptions);
@@ -72,9 +83,12 @@ run(struct fixture *fixture)
 	struct error err;
 
 	buffer_clear(&fixture->reply, SIZE_MAX);
-	CU_ASSERT_TRUE(
+	CU_ASSERT_EQUAL_FATAL(
 	    script_round_run(fixture->round, buffer_slice(&fixture->scripts),
-		fixture->goes_on, 1000000, &fixture->reply));
+		fixture->kind, 1000000, &fixture->reply),
+	    SCRIPT_ROUND_DONE);
+	if (fixture->kind == SCRIPT_ROUND_FIRST)
+		fixture->kind = SCRIPT_ROUND_NEXT;
 	buffer_clear(&fixture->scripts, SIZE_MAX);
 	ASSERT_OK(script_reply_check(buffer_slice(&fixture->reply),
 		      fixture->count, &fixture->refusals, &err),
@@ -168,9 +182,48 @@ run_one(struct fixture *fixture, const char *text, const char *wanted)
 	return copy;
 }
 
+/* Writes the mark that a sequencer adds to the commit of that set. */
+static void
+mark_set(struct fixture *fixture, uint32_t place, uint32_t script)
+{
+	struct batch_builder builder = {0};
+	struct buffer key = {0};
+	struct command mark =
+	    script_dependency_encode(script_set_id(place, script), &key);
+
+	mark.op = COMMAND_PUT;
+	mark.flags = 0;
+	CU_ASSERT_TRUE(batch_builder_add(&builder, &mark));
+	batch_builder_end_group(&builder);
+	(void)memory_store_write(fixture->store, &builder);
+	batch_builder_deinit(&builder);
+	buffer_deinit(&key);
+}
+
+static bool
+applies(struct fixture *fixture, const struct buffer *batch)
+{
+	return apply(fixture, buffer_slice(batch)) == GROUP_APPLIED;
+}
+
+static void
+expect_refusal(struct fixture *fixture, const char *text)
+{
+	add(fixture, 1, text);
+	buffer_clear(&fixture->reply, SIZE_MAX);
+	CU_ASSERT_EQUAL(
+	    script_round_run(fixture->round, buffer_slice(&fixture->scripts),
+		SCRIPT_ROUND_NEXT, 1000000, &fixture->reply),
+	    SCRIPT_ROUND_REFUSED);
+	CU_ASSERT_EQUAL(buffer_size(&fixture->reply), 0);
+	buffer_clear(&fixture->scripts, SIZE_MAX);
+	fixture->count = 0;
+	fixture->kind = SCRIPT_ROUND_FIRST;
+}
+
 /* The store has nothing of it yet: all that was written is in the batches. */
 static void
-a_round_that_goes_on_sees_what_the_last_one_wrote(void)
+a_continued_round_sees_what_the_last_one_wrote(void)
 {
 	static const char add_one[] = "redis.call('get', 'guard') "
 				      "return redis.call('incr', 'n')";
@@ -180,54 +233,117 @@ a_round_that_goes_on_sees_what_the_last_one_wrote(void)
 	set_up(&fixture);
 	memory_store_put(
 	    fixture.store, slice_of_string("guard"), slice_of_string("1"));
+	fixture.kind = SCRIPT_ROUND_FIRST;
 	batches[0] = run_one(&fixture, add_one, ":1\r\n");
-	fixture.goes_on = true;
 	batches[1] = run_one(&fixture, add_one, ":2\r\n");
-	/* Which it does not write again. */
-	batches[2] =
-	    run_one(&fixture, "return redis.call('get', 'n')", "$1\r\n2\r\n");
-	CU_ASSERT_EQUAL(buffer_size(&batches[2]), 0);
+	batches[2] = run_one(&fixture,
+	    "redis.call('get', 'guard') return redis.call('get', 'n')",
+	    "$1\r\n2\r\n");
 	batches[3] = run_one(&fixture,
 	    "redis.call('del', 'n') return redis.call('exists', 'n')",
 	    ":0\r\n");
-	CU_ASSERT_EQUAL(
-	    apply(&fixture, buffer_slice(&batches[0])), GROUP_APPLIED);
-	CU_ASSERT_EQUAL(
-	    apply(&fixture, buffer_slice(&batches[1])), GROUP_APPLIED);
-	/* The store's original value is a condition of each. */
+	CU_ASSERT_TRUE(applies(&fixture, &batches[0]));
+	CU_ASSERT_FALSE(applies(&fixture, &batches[1]));
+	mark_set(&fixture, 0, 0);
+	CU_ASSERT_TRUE(applies(&fixture, &batches[1]));
+	/* A reader depends on the last writer, and nothing depends on it. */
+	CU_ASSERT_FALSE(applies(&fixture, &batches[2]));
+	CU_ASSERT_FALSE(applies(&fixture, &batches[3]));
+	mark_set(&fixture, 1, 0);
+	CU_ASSERT_TRUE(applies(&fixture, &batches[2]));
+	/* The store's original value is a condition of each that read it. */
 	memory_store_put(
 	    fixture.store, slice_of_string("guard"), slice_of_string("1"));
-	CU_ASSERT_EQUAL(
-	    apply(&fixture, buffer_slice(&batches[1])), GROUP_CONDITION_FAILED);
-	CU_ASSERT_EQUAL(
-	    apply(&fixture, buffer_slice(&batches[3])), GROUP_APPLIED);
-	fixture.goes_on = false;
+	CU_ASSERT_FALSE(applies(&fixture, &batches[1]));
+	CU_ASSERT_FALSE(applies(&fixture, &batches[2]));
+	CU_ASSERT_TRUE(applies(&fixture, &batches[3]));
 	for (size_t i = 0; i < SUITE_COUNT(batches); i++)
 		buffer_deinit(&batches[i]);
-	batches[0] = run_one(&fixture, add_one, ":1\r\n");
-	buffer_deinit(&batches[0]);
 	tear_down(&fixture);
 }
 
-/* It sees the store alone, whose conditions then say whether it was right. */
 static void
-nothing_goes_on_behind_a_range_that_was_deleted(void)
+a_set_depends_only_on_the_writers_of_its_keys(void)
 {
 	struct fixture fixture;
-	struct buffer batch;
+	struct buffer batches[3];
 
 	set_up(&fixture);
-	memory_store_put(
-	    fixture.store, slice_of_string("n"), slice_of_string("5"));
-	batch = run_one(&fixture, "return redis.call('flushall')", "+OK\r\n");
-	CU_ASSERT_EQUAL(apply(&fixture, buffer_slice(&batch)), GROUP_APPLIED);
-	buffer_deinit(&batch);
-	memory_store_put(
-	    fixture.store, slice_of_string("n"), slice_of_string("7"));
-	fixture.goes_on = true;
-	batch = run_one(&fixture, "return redis.call('incr', 'n')", ":8\r\n");
-	CU_ASSERT_EQUAL(apply(&fixture, buffer_slice(&batch)), GROUP_APPLIED);
-	buffer_deinit(&batch);
+	fixture.kind = SCRIPT_ROUND_FIRST;
+	add(&fixture, 1, "return redis.call('incr', 'a')");
+	add(&fixture, 2, "return redis.call('incr', 'b')");
+	(void)run(&fixture);
+	batches[0] =
+	    run_one(&fixture, "return redis.call('incr', 'c')", ":1\r\n");
+	batches[1] =
+	    run_one(&fixture, "return redis.call('incr', 'b')", ":2\r\n");
+	batches[2] =
+	    run_one(&fixture, "return #redis.call('keys', '*')", ":3\r\n");
+	CU_ASSERT_TRUE(applies(&fixture, &batches[0]));
+	mark_set(&fixture, 0, 1);
+	CU_ASSERT_TRUE(applies(&fixture, &batches[1]));
+	/* A scan has seen the keys of all. */
+	mark_set(&fixture, 1, 0);
+	mark_set(&fixture, 2, 0);
+	CU_ASSERT_FALSE(applies(&fixture, &batches[2]));
+	mark_set(&fixture, 0, 0);
+	CU_ASSERT_TRUE(applies(&fixture, &batches[2]));
+	for (size_t i = 0; i < SUITE_COUNT(batches); i++)
+		buffer_deinit(&batches[i]);
+	tear_down(&fixture);
+}
+
+/* A replayed RPUSH would create the list again, without its deadline. */
+static void
+a_carried_key_that_expires_before_the_commit_fails_it(void)
+{
+	struct fixture fixture;
+	struct buffer batches[2];
+
+	set_up(&fixture);
+	fixture.kind = SCRIPT_ROUND_FIRST;
+	batches[0] = run_one(&fixture,
+	    "for i = 1, 9000 do redis.call('rpush', 'l', 1e9 + i) end "
+	    "return redis.call('pexpire', 'l', 5)",
+	    ":1\r\n");
+	batches[1] = run_one(
+	    &fixture, "return redis.call('rpush', 'l', 0)", ":9001\r\n");
+	memory_store_set_now(fixture.store, 1000010);
+	CU_ASSERT_TRUE(applies(&fixture, &batches[0]));
+	mark_set(&fixture, 0, 0);
+	CU_ASSERT_FALSE(applies(&fixture, &batches[1]));
+	for (size_t i = 0; i < SUITE_COUNT(batches); i++)
+		buffer_deinit(&batches[i]);
+	tear_down(&fixture);
+}
+
+static void
+some_rounds_cannot_be_continued(void)
+{
+	static const char aborted[] =
+	    "redis.call('set', 'k', 'x') redis.pcall('set', '', 1)";
+	static const char *const firsts[] = {"redis.call('flushall')", aborted};
+	struct fixture fixture;
+
+	set_up(&fixture);
+	/* A frontend's round keeps no writes. */
+	add(&fixture, 1, "return 1");
+	(void)run(&fixture);
+	expect_refusal(&fixture, "return 1");
+	for (size_t i = 0; i < SUITE_COUNT(firsts); i++) {
+		add(&fixture, 1, firsts[i]);
+		(void)run(&fixture);
+		expect_refusal(&fixture, "return 1");
+	}
+	add(&fixture, 1, "return 1");
+	(void)run(&fixture);
+	expect_refusal(&fixture, aborted);
+	/* The snapshot may have other parts of the collection now. */
+	add(&fixture, 1,
+	    "for i = 1, 9000 do redis.call('rpush', 'l', 1e9 + i) end");
+	(void)run(&fixture);
+	position.sequence++;
+	expect_refusal(&fixture, "return 1");
 	tear_down(&fixture);
 }
 
@@ -271,27 +387,6 @@ a_group_hangs_on_all_that_was_read(void)
 	tear_down(&fixture);
 }
 
-/* The leader runs the scripts of several nodes in continued rounds. */
-static void
-a_round_that_goes_on_does_not_see_discarded_writes(void)
-{
-	struct fixture fixture;
-	struct script_result result;
-	struct slice reply;
-
-	set_up(&fixture);
-	add(&fixture, 1,
-	    "redis.call('set', 'k', 'x') redis.pcall('set', '', 1)");
-	reply = run(&fixture);
-	script_result_take(&reply, &result);
-	CU_ASSERT_EQUAL(result.reply.data[0], '-');
-	fixture.goes_on = true;
-	add(&fixture, 2, "return redis.call('get', 'k')");
-	reply = run(&fixture);
-	expect(&reply, "$-1\r\n");
-	tear_down(&fixture);
-}
-
 /* A lock that is taken and released leaves no trace. */
 static void
 what_is_as_it_was_is_not_written(void)
@@ -301,6 +396,7 @@ what_is_as_it_was_is_not_written(void)
 	struct slice batch;
 
 	set_up(&fixture);
+	fixture.kind = SCRIPT_ROUND_FIRST;
 	add(&fixture, 1, "return redis.call('set', 'lock', 'me', 'nx')");
 	add(&fixture, 1, "return redis.call('del', 'lock')");
 	reply = run(&fixture);
@@ -311,11 +407,10 @@ what_is_as_it_was_is_not_written(void)
 	/* Another client takes it: a continued round must see that. */
 	memory_store_put(
 	    fixture.store, slice_of_string("lock"), slice_of_string("other"));
-	fixture.goes_on = true;
 	add(&fixture, 1, "return redis.call('set', 'lock', 'me', 'nx')");
 	reply = run(&fixture);
 	expect(&reply, "$-1\r\n");
-	fixture.goes_on = false;
+	fixture.kind = SCRIPT_ROUND_ALONE;
 	/* One that was there is deleted. */
 	add(&fixture, 1, "redis.call('set', 'lock', 'me')");
 	add(&fixture, 1, "return redis.call('del', 'lock')");
@@ -724,9 +819,10 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(each_sees_what_those_before_it_wrote),
-	    SUITE_CASE(a_round_that_goes_on_sees_what_the_last_one_wrote),
-	    SUITE_CASE(nothing_goes_on_behind_a_range_that_was_deleted),
-	    SUITE_CASE(a_round_that_goes_on_does_not_see_discarded_writes),
+	    SUITE_CASE(a_continued_round_sees_what_the_last_one_wrote),
+	    SUITE_CASE(a_set_depends_only_on_the_writers_of_its_keys),
+	    SUITE_CASE(a_carried_key_that_expires_before_the_commit_fails_it),
+	    SUITE_CASE(some_rounds_cannot_be_continued),
 	    SUITE_CASE(those_of_one_client_hang_together),
 	    SUITE_CASE(a_group_hangs_on_all_that_was_read),
 	    SUITE_CASE(what_is_as_it_was_is_not_written),

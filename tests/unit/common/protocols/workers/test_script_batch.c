@@ -39,6 +39,10 @@ is_known_again_and_fails_first(void)
 	CU_ASSERT_TRUE(batch_cursor_next(&cursor, &command, &group_end));
 	CU_ASSERT_EQUAL(command.flags, COMMAND_IF_PRESENT);
 	CU_ASSERT_FALSE(group_end);
+	CU_ASSERT_TRUE(script_batch_may_be(batch.bytes));
+	CU_ASSERT_TRUE(script_batch_add_placeholder(&builder));
+	batch = decode(&builder);
+	CU_ASSERT_TRUE(script_batch_find(&batch, &scripts));
 	/* Another group in the batch might write what the scripts read. */
 	CU_ASSERT_TRUE(script_batch_add(&builder, slice_of_string("more")));
 	batch = decode(&builder);
@@ -70,6 +74,7 @@ others_are_none(void)
 		CU_ASSERT_TRUE(batch_builder_add(&builder, &second));
 		batch_builder_end_group(&builder);
 		batch = decode(&builder);
+		CU_ASSERT_FALSE(script_batch_may_be(batch.bytes));
 		CU_ASSERT_FALSE(script_batch_find(&batch, &scripts));
 		batch_builder_deinit(&builder);
 	}

@@ -1,13 +1,13 @@
 /*
- * round_quota - keeps the scripts that run on the leader within the size limits
+ * round_quota - keeps the scripts of a sequencer's round within the size limits
  * of their databases.
  *
  * A round begins when the whole log is applied, so the published sizes lack
  * only its own writes. It may add as much as a frontend may have in flight.
  * Scripts that do not fit run in their frontend, which admits or refuses them.
  */
-#ifndef REPLICATOR_WRITES_ROUND_QUOTA_H
-#define REPLICATOR_WRITES_ROUND_QUOTA_H
+#ifndef COMMON_SEQUENCER_ROUND_QUOTA_H
+#define COMMON_SEQUENCER_ROUND_QUOTA_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,4 +1,4 @@
-#include "replicator/writes/round_quota.h"
+#include "common/sequencer/round_quota.h"
 
 #include <string.h>
 
