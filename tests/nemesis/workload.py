@@ -6,7 +6,8 @@ import random
 import threading
 import time
 
-from nemesis.doors import DOORS, Refused, Unanswered, Write, keys_of
+from nemesis.doors import (DOORS, Refused, RespDoor, ScriptDoor, Unanswered,
+                           Write, keys_of)
 
 # What keys hold: texts, each written once, or numbers that grow. Those whose
 # letter is doubled are pairs, and f, c and s stand for elements (doors.py).
@@ -30,6 +31,9 @@ def now_us():
 class Client:
     """One at a time, through a door that it changes now and then."""
 
+    doors = DOORS
+    kinds = KINDS
+
     def __init__(self, workload, number, seed):
         self.workload = workload
         self.number = number
@@ -51,7 +55,7 @@ class Client:
     def enter(self, place=None):
         """Through a door of a node; OSError if it is closed."""
         self.leave()
-        make, role = DOORS[self.number % len(DOORS)]
+        make, role = self.doors[self.number % len(self.doors)]
         if place is None:
             place = self.random.randrange(self.workload.places)
         with self.workload.cluster.network.inside(place):
@@ -140,10 +144,10 @@ class Client:
                 time.sleep(0.05)
                 return
         self.stay -= 1
-        number = self.random.randrange(len(KINDS))
-        key = b"%s%d.%d" % (KINDS[number].encode(), self.workload.generation(),
-                            number)
-        if KINDS[number][0] in "tf":
+        number = self.random.randrange(len(self.kinds))
+        key = b"%s%d.%d" % (self.kinds[number].encode(),
+                            self.workload.generation(), number)
+        if self.kinds[number][0] in "tf":
             self.use_text(key)
         elif self.random.random() < 0.4:
             self.get(key)
@@ -219,3 +223,14 @@ class Workload:
         """How many operations there were, by their outcome."""
         return sum((client.done for client in self.clients),
                    collections.Counter())
+
+
+class ScriptClient(Client):
+    """Mostly scripts on few keys, so that they reach the sequencer."""
+
+    doors = ((ScriptDoor, "tcp"),) * 6 + ((RespDoor, "tcp"),)
+    kinds = ("t", "n", "nn", "c")
+
+
+class ScriptWorkload(Workload):
+    client_class = ScriptClient

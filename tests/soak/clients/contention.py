@@ -2,10 +2,14 @@
 
 import threading
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 from soak.client import Client
-from soak.link import NotApplied
+from soak.link import Link, NotApplied
 from soak.world import World
+from support.nodes.metrics import metric
+from support.nodes.node import PATIENCE
+from support.polling import poll_until
 
 # It conflicts with every INCR during its loop, and so must reserve the key.
 SLOW_INCREMENT = """
@@ -13,6 +17,13 @@ SLOW_INCREMENT = """
     for i = 1, ARGV[1] do end
     redis.call('SET', KEYS[1], count + 1)
     return count + 1"""
+# Those of several frontends conflict, and then run in the sequencer's rounds.
+TAKE_TICKET = """
+    local number = redis.call('INCR', KEYS[1])
+    redis.call('RPUSH', KEYS[2], ('0'):rep(90) .. number)
+    redis.call('LTRIM', KEYS[2], -1000, -1)
+    local before = redis.call('LINDEX', KEYS[2], -2) or 0
+    return {number, tonumber(before)}"""
 ACCOUNTS = ["{bank}account:%d" % n for n in range(6)]
 TOTAL = 100 * len(ACCOUNTS)
 
@@ -68,12 +79,52 @@ class Visitor(Client):
 
 
 class SlowScript(Visitor):
-    pause_s = 0.05
+    # Its reservations keep all other scripts from the sequencer.
+    pause_s = 0.3
 
     def step(self) -> None:
         self.counter.increment(lambda: self.link.call(
             "EVAL", SLOW_INCREMENT, 1, self.KEY,
             self.chance.choice((10 ** 5, 10 ** 7, 2 * 10 ** 7))))
+
+
+class Tickets(Visitor):
+    """Numbers the entries of a large list, over several connections."""
+
+    pause_s = 0.05
+    KEY, LIST = "{visits}tickets", "{visits}issued"
+
+    def __init__(self, world: World, seed: int, name: str,
+                 counter: Counter) -> None:
+        super().__init__(world, seed, name, counter)
+        self.windows = [self.connect() for _ in range(6)]
+
+    def take(self, link: Link) -> int:
+        number, before = link.call("EVAL", TAKE_TICKET, 2, self.KEY, self.LIST)
+        assert before == number - 1, (before, number)
+        return number
+
+    def serve(self, link: Link) -> None:
+        for _ in range(5):
+            self.counter.increment(lambda: self.take(link))
+
+    def step(self) -> None:
+        with ThreadPoolExecutor(len(self.windows)) as pool:
+            list(pool.map(self.serve, self.windows))
+
+    def count_sequenced(self) -> float:
+        return sum(metric(node, "kvstore_scripts_sequenced_total") or 0
+                   for node in self.world.nodes)
+
+    def has_reached_sequencer(self) -> bool:
+        self.disconnect()  # the connections may share a frontend
+        self.step()
+        return self.count_sequenced() > 0
+
+    def finish(self) -> None:
+        print("count: %d sequenced scripts" % self.count_sequenced())
+        poll_until(self.has_reached_sequencer, PATIENCE)
+        super().finish()
 
 
 class Teller(Client):
@@ -132,5 +183,6 @@ def create(world: World, seed: int) -> list[Client]:
     visits, transfers = Counter(), Counter()
     return [Visitor(world, seed, "visitor", visits),
             SlowScript(world, seed, "slow-script", visits),
+            Tickets(world, seed, "tickets", Counter()),
             *(Teller(world, seed, "teller-%d" % n, transfers) for n in (1, 2)),
             *(Prices(world, seed, "prices-%d" % n) for n in (1, 2))]
