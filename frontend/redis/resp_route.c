@@ -8,6 +8,7 @@
 #include "frontend/redis/commands/transactions/multi_route.h"
 #include "frontend/redis/commands/collections/resp_bulk.h"
 #include "frontend/redis/commands/strings/resp_conditional.h"
+#include "frontend/redis/commands/strings/resp_hyperloglog.h"
 #include "frontend/redis/commands/keys/resp_prefix.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/transactions/resp_transaction.h"
@@ -269,6 +270,21 @@ run_write(struct resp *resp, struct request *request)
 	    : answer;
 }
 
+/*
+ * Returns true if the reader has all writes that precede the request.
+ * A member of a cluster would first have to ask its leader.
+ */
+static bool
+reads_latest_state(const struct resp *resp)
+{
+	struct front *front = resp->tcp->front;
+	struct error ignored;
+
+	return front->reads == NULL && resp->session->writes.count == 0 &&
+	    !resp_has_pending_transactions(resp) &&
+	    front_refresh(front, &ignored) == STATUS_OK;
+}
+
 static __attribute__((noinline)) enum answer
 run_transaction(struct resp *resp, struct request *request)
 {
@@ -276,6 +292,9 @@ run_transaction(struct resp *resp, struct request *request)
 
 	if (call->command->kind == KIND_SEARCH)
 		return search_change_run(resp, request);
+	if (resp_is_short_pfadd(call) && reads_latest_state(resp) &&
+	    resp_answer_redundant_pfadd(call))
+		return ANSWER_REPLIED;
 	/* Only inside a transaction must a prefix be deleted atomically. */
 	if (call->command->keys[0].form == SPEC_PREFIX &&
 	    call->command->route == ROUTE_TRANSACTION &&

@@ -2,15 +2,19 @@
  * The commands of the Redis protocol that count different elements: strings, as
  * common/engine/types/hyperloglog.h has them.
  */
-#include "common/engine/types/hyperloglog.h"
+#include "frontend/redis/commands/strings/resp_hyperloglog.h"
 
 #include "common/engine/command/command.h"
+#include "common/engine/types/hyperloglog.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/strings/resp_string.h"
 #include "common/protocols/resp/resp_writer.h"
 #include "frontend/core/call/tcp_call.h"
 #include "common/engine/reader/tcp_store.h"
+
+/* With more elements, some register is likely to change. */
+#define SHORT_PFADD_ELEMENTS_MAX 8u
 
 /* Returns false after writing the error for a value that is not valid. */
 static bool
@@ -108,6 +112,43 @@ resp_run_pfadd(struct resp_call *call)
 		return queue_value(call, &value);
 	resp_write_integer(call->out, 0);
 	return ANSWER_REPLIED;
+}
+
+bool
+resp_is_short_pfadd(const struct resp_call *call)
+{
+	return call->command->run == resp_run_pfadd &&
+	    call->count <= 2 + SHORT_PFADD_ELEMENTS_MAX &&
+	    call->arguments[1].size > 0 &&
+	    call->arguments[1].size <= call->server->key_bytes_max;
+}
+
+bool
+resp_answer_redundant_pfadd(struct resp_call *call)
+{
+	const struct tcp_store *store = call->store;
+	struct buffer changed = {0};
+	struct value_view view;
+	struct tcp_entry entry;
+	struct error ignored;
+	bool is_redundant;
+	bool found;
+
+	if (store->ask(store->context, call->database, call->arguments[1],
+		&entry, &found, &ignored) != STATUS_OK ||
+	    !found || !value_type_is_string(entry.type) ||
+	    !value_view_open(store, &entry, &view) ||
+	    value_view_borrow(&view, &ignored) != STATUS_OK || view.is_large)
+		return false;
+	is_redundant = hll_value_add(&view.value, call->arguments + 2,
+			   call->count - 2, &changed) == HLL_VALID &&
+	    buffer_size(&changed) == 0;
+	buffer_deinit(&changed);
+	if (!is_redundant)
+		return false;
+	resp_count_lookup(call, call->arguments[1], true);
+	resp_write_integer(call->out, 0);
+	return true;
 }
 
 enum answer
