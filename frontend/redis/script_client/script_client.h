@@ -7,8 +7,8 @@
  * they read is unchanged. After a conflict they run again on the current data.
  * The next round starts when the previous one is written, so that a client does
  * not conflict with its own scripts. A slow script delays no others: they move
- * to another worker. A script that conflicts repeatedly runs on the leader, or
- * reserves its keys (script_commit.h).
+ * to another worker. A script that conflicts repeatedly goes to the sequencer
+ * (script_sequencing.h), or reserves its keys (script_commit.h).
  *
  * Replies keep the order of requests. Any other request of a session waits
  * until the session's scripts have their replies.
