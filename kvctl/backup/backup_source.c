@@ -85,6 +85,8 @@ make_checkpoint(
     const struct kvctl *kvctl, struct backup_source *source, struct error *err)
 {
 	struct error reason;
+	json_t *made;
+	bool is_empty;
 
 	source->made_ms = clock_wall_ms(&clock_system);
 	source->staleness = (struct error){0};
@@ -96,10 +98,19 @@ make_checkpoint(
 		return error_copy(err, &source->staleness);
 	if (file_tree_remove(source->checkpoint, err) != STATUS_OK ||
 	    sink_ask(kvctl, source->checkpoint_timeout_ms, IPC_CHECKPOINT,
-		slice_of_string(source->checkpoint), NULL, err) != STATUS_OK)
+		slice_of_string(source->checkpoint), &made, err) != STATUS_OK)
 		return err->code;
-	if (!backup_source_is_stale(source) ||
-	    mark_stale(source, err) == STATUS_OK)
+	is_empty = field_number(made, "sequence") == 0;
+	json_decref(made);
+	if (!backup_source_is_stale(source))
+		return STATUS_OK;
+	/* Joining replaces such a store, and its backup would stay a rival. */
+	if (is_empty)
+		error_set(err, STATUS_NOT_LEADER,
+		    "the node has received nothing from its cluster yet: "
+		    "%.150s",
+		    reason.text);
+	else if (mark_stale(source, err) == STATUS_OK)
 		return STATUS_OK;
 	(void)!file_tree_remove(source->checkpoint, &reason);
 	return err->code;
