@@ -1,13 +1,14 @@
 #!/usr/bin/python3
 """Counts the instructions of one GET, HGET and SET, of a GET in a database that
-evicts, of a GET and a SET on a shard with half of the slots, and of a GET and a
-PUT over HTTP. Needs valgrind.
+evicts, of a GET and a SET on a shard with half of the slots, of a GET and a
+PUT over HTTP, and of commands on a sorted set of 100,000 players. Needs
+valgrind.
 
 Each figure is the difference between two runs with different numbers of
 requests, so it excludes the start. It includes all threads of the frontend, and
-for SET those of storaged. One client sends pipelines of 16 commands, so every
-run has the same batches. The baseline of a sharded row has no shards, and no
-baseline has an index.
+for writes those of storaged. One client sends pipelines of 16 operations, so
+every run has the same batches. The baseline of a sharded row has no shards, and
+no baseline has an index.
 """
 
 import argparse
@@ -19,6 +20,7 @@ import re
 import shutil
 import sys
 import unittest
+from collections.abc import Iterator
 from typing import NamedTuple
 
 sys.dont_write_bytecode = True
@@ -37,6 +39,12 @@ exec valgrind --quiet --tool=callgrind --vgdb=no \\
 WORKERS = {"frontend": "tcp-0", "storaged": "storaged-0"}
 KEY = "KEY"
 SET = ("SET", KEY, "v" * 100)
+PLAYERS = 100000
+PLAYER, SCORE, THEN = "PLAYER", "SCORE", "THEN"
+RANK = ("ZREVRANK", "board", PLAYER)
+TOP_TEN = ("ZREVRANGE", "board", "0", "9", "WITHSCORES")
+BOARD = ("ZADD", "board", SCORE, PLAYER)
+BOTH = ("frontend", "storaged")
 CREATE_INDEX = "FT.CREATE other PREFIX 1 doc: SCHEMA color TAG".split()
 
 
@@ -56,12 +64,18 @@ ROWS = {
         "-maxmemory", "1GB", "-maxmemory-policy", "allkeys-lru")),
     "HGET": Row(("HSET", KEY, "a", "v" * 50, "b", "v" * 50),
                 ("HGET", KEY, "b")),
-    "SET": Row(SET, SET, ("frontend", "storaged")),
+    "SET": Row(SET, SET, BOTH),
     "GET, sharded": Row(SET, ("GET", KEY), is_sharded=True),
-    "SET, sharded": Row(SET, SET, ("frontend", "storaged"), is_sharded=True),
+    "SET, sharded": Row(SET, SET, BOTH, is_sharded=True),
     "HTTP GET": Row(SET, ("GET", KEY), is_http=True),
     "HTTP PUT": Row(SET, ("PUT", KEY, '{"value":"%s"}' % ("v" * 100)),
                     is_http=True),
+    "ZADD": Row(BOARD, BOARD, BOTH),
+    "ZREVRANK": Row(BOARD, RANK),
+    "top ten": Row(BOARD, TOP_TEN),
+    "ZRANGE of 10": Row(BOARD, ("ZRANGE", "board", "0", "9")),
+    "leaderboard": Row(BOARD, ("ZINCRBY", "board", "10", PLAYER, THEN, *RANK,
+                               THEN, *TOP_TEN), BOTH),
 }
 
 
@@ -72,17 +86,39 @@ def choose_keys() -> list[str]:
     return random.Random(1).sample(list(itertools.islice(keys, KEYS)), KEYS)
 
 
+def draw_operations(command: tuple[str, ...]) -> Iterator[bytes]:
+    """THEN separates the commands of an operation. Each player has one turn
+    before any has a second."""
+    chance = random.Random(2)
+    players = chance.sample(range(PLAYERS), PLAYERS)
+    parts = [list(words) for is_word, words in
+             itertools.groupby(command, THEN.__ne__) if is_word]
+    for key, player in zip(itertools.cycle(choose_keys()),
+                           itertools.cycle(players)):
+        values = {KEY: key, PLAYER: "player:%d" % player,
+                  SCORE: str(chance.randrange(10000))}
+        yield b"".join(encode([values.get(word, word) for word in words])
+                       for words in parts)
+
+
 def run_load(address: tuple[str, int], command: tuple[str, ...],
              count: int) -> None:
-    requests = itertools.cycle([
-        encode([key if word == KEY else word for word in command])
-        for key in choose_keys()])
+    operations = draw_operations(command)
     with contextlib.closing(RespClient(address)) as client:
         for _ in range(count // DEPTH):
-            client.socket.sendall(b"".join(itertools.islice(requests, DEPTH)))
-            for _ in range(DEPTH):
+            client.socket.sendall(b"".join(itertools.islice(operations, DEPTH)))
+            for _ in range(DEPTH * (1 + command.count(THEN))):
                 if isinstance(reply := client.receive(), RespError):
                     raise reply
+
+
+def fill_board(address: tuple[str, int]) -> None:
+    chance = random.Random(1)
+    with contextlib.closing(RespClient(address)) as client:
+        for first in range(0, PLAYERS, KEYS):
+            client.call("ZADD", "board", *(
+                word for player in range(first, first + KEYS)
+                for word in (chance.randrange(10000), "player:%d" % player)))
 
 
 def run_http_load(address: tuple[str, int], command: tuple[str, ...],
@@ -132,7 +168,10 @@ def count_instructions(programs: str, row: Row, requests: int) -> int:
                 for name in row.programs]
         if row.has_index:
             create_index(address)
-        run_load(address, row.fill, 12 * KEYS)
+        if row.fill is BOARD:
+            fill_board(address)
+        else:
+            run_load(address, row.fill, 12 * KEYS)
         if row.is_http:
             run_http_load(node.address("http"), row.command, requests)
         else:
