@@ -172,6 +172,7 @@ class Clients:
                 ("SADD", "set", "%020d" % number),
                 ("SREM", "set", "%020d" % old),
                 ("ZADD", "ranks", number, self.text(40)),
+                ("ZREVRANGE", "ranks", 0, 9),
                 ("ZREMRANGEBYSCORE", "ranks", "-inf", old),
                 ("LPUSH", "queue", self.text()), ("LTRIM", "queue", 0, COUNT),
                 ("HSETEX", "fields", "EX", HOUR_S, "FIELDS", 1, number,

@@ -10,7 +10,8 @@ key has; who finds another in each half has seen what nobody wrote.
 
 A key of f is a field of a hash, which it shares with others: f3.7 is the field
 7 of f3. So is one of c, whose value is a number. A key of s is a set, and its
-value how many members that has: each increment adds one.
+value how many members that has: each increment adds one. A key of z is the same
+as a sorted set, whose batch counts the members for a read among writes.
 """
 
 import collections
@@ -31,6 +32,8 @@ Write = collections.namedtuple("Write", "action value condition ttl wants_old")
 # else the value; of an increment the sum. `sequence` is None if not said.
 Answer = collections.namedtuple("Answer", "is_met seen sequence")
 UNMET = Answer(False, None, None)
+
+READS = ("GET", "HGET", "SCARD", "ZCARD")
 
 
 class Refused(Exception):
@@ -53,12 +56,12 @@ def keys_of(key):
 
 
 def has_elements(key):
-    return key[:1] in (b"f", b"c", b"s")
+    return key[:1] in (b"f", b"c", b"s", b"z")
 
 
 def field_of(key):
     """The hash and its field; the set and nothing."""
-    return (key, b"") if key[:1] == b"s" else tuple(key.split(b"."))
+    return (key, b"") if key[:1] in b"sz" else tuple(key.split(b"."))
 
 
 def agreed(said):
@@ -71,7 +74,7 @@ class BinaryDoor:
     def can(key, write):
         """Whether it can do that."""
         return not has_elements(key) or not (
-            write.ttl or write.wants_old or
+            key[:1] == b"z" or write.ttl or write.wants_old or
             write.condition not in (None, "absent"))
 
     def __init__(self, address, timeout, consistency):
@@ -188,6 +191,9 @@ def command_of(action, key, value=b""):
     if key[:1] == b"s":
         return {"get": ["SCARD", key],
                 "increment": ["SADD", key, value]}[action]
+    if key[:1] == b"z":
+        return {"get": ["ZCARD", key],
+                "increment": ["ZADD", key, 0, value]}[action]
     if has_elements(key):
         return {"get": ["HGET", *field_of(key)],
                 "put": ["HSET", *field_of(key), value],
@@ -246,7 +252,7 @@ class TransactionDoor:
         for error in replies or ():
             # A read that met damage; the writes around it took effect.
             if isinstance(error, RespError):
-                raise (Refused if all(command[0] in ("GET", "HGET", "SCARD") for
+                raise (Refused if all(command[0] in READS for
                                       command in commands)
                        else Unanswered)(error)
         return replies
@@ -447,7 +453,8 @@ class HttpDoor:
         if has_elements(key):
             there = response.json()
             return Answer(True, there["hash"].get(field.decode(), "-") if field
-                          else "%d" % len(there["set"]), None)
+                          else "%d" % len(there.get("set") or there["zset"]),
+                          None)
         return Answer(True, response.json()["value"],
                       response.headers["etag"].strip('"'))
 

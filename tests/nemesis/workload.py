@@ -10,9 +10,9 @@ from nemesis.doors import (DOORS, Refused, RespDoor, ScriptDoor, Unanswered,
                            Write, keys_of)
 
 # What keys hold: texts, each written once, or numbers that grow. Those whose
-# letter is doubled are pairs, and f, c and s stand for elements (doors.py).
+# letter is doubled are pairs, and f, c, s and z stand for elements (doors.py).
 KINDS = ("t",) * 5 + ("n",) * 2 + ("tt",) * 2 + ("nn",) + \
-    ("f",) * 3 + ("c",) * 2 + ("s",)
+    ("f",) * 3 + ("c",) * 2 + ("s", "z")
 GENERATION_S = 4  # then come new keys, so that histories stay short
 PATIENCE_S = 2  # then a client gives up, and does not know
 STAY = 100  # operations that a client does through one door

@@ -9,6 +9,7 @@
 #include "common/codec/integer.h"
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/types/elements.h"
+#include "common/engine/types/key_query.h"
 #include "common/engine/types/ordered_change.h"
 #include "tests/support/suite.h"
 
@@ -257,6 +258,20 @@ remove_element(struct workload *workload, struct aging_world *world)
 	add_mutation(workload, world, &mutation);
 }
 
+/* With the longer members it gets no answer, and the store keeps versions. */
+static void
+add_query(const struct workload *workload, struct aging_world *world)
+{
+	static const struct key_query first_ten = {
+	    .kind = KEY_QUERY_RANGE, .range.last = 9};
+	uint8_t bytes[KEY_QUERY_BYTES_MAX];
+
+	aging_world_add(world,
+	    &(struct command){.op = COMMAND_CHECK,
+		.key = slice_of(&workload->prefix, 1),
+		.value = key_query_encode(&first_ten, bytes)});
+}
+
 uint64_t
 workload_add_write(struct workload *workload, struct aging_world *world)
 {
@@ -273,6 +288,8 @@ workload_add_write(struct workload *workload, struct aging_world *world)
 	if (is_full)
 		remove_element(workload, world);
 	add_element(workload, world, workload->tail++);
+	if (workload->kind == WORKLOAD_SORTED_SET && workload->tail % 64 == 0)
+		add_query(workload, world);
 	/* A write to a hash or a sorted set rewrites whole parts. */
 	return (workload->value_bytes + ENTRY_OVERHEAD_BYTES) *
 	    (workload->kind >= WORKLOAD_HASH ? 8 : 2);

@@ -263,7 +263,8 @@ class SortedSet(Model):
         return chance.choice((
             ("ZADD", KEY, *pairs), ("ZADD", KEY, *pairs), ("ZREM", KEY, *names),
             ("ZINCRBY", KEY, 7, names[0]), ("ZRANK", KEY, names[0]),
-            ("ZPOPMIN", KEY, 3), ("ZCOUNT", KEY, 100, 500)))
+            ("ZPOPMIN", KEY, 3), ("ZCOUNT", KEY, 100, 500),
+            ("ZREVRANGE", KEY, 0, 9, "WITHSCORES")))
 
     def order(self) -> list:
         return sorted(self.scores, key=lambda name: (self.scores[name], name))
@@ -297,6 +298,9 @@ class SortedSet(Model):
 
     def zrange(self, *_: Any) -> list:
         return self.with_scores(self.order())
+
+    def zrevrange(self, first: int, last: int, _: str) -> list:
+        return self.with_scores(self.order()[::-1][first:last + 1])
 
     def zcard(self) -> int:
         return len(self.scores)

@@ -142,13 +142,16 @@ def take_entry(fields):
 
 
 def take_elements(entry):
-    """Of a hash a dict, of a set a list."""
+    """Of a hash a dict; of a set or a sorted set, a list of its members."""
     fields = Fields(entry.value)
-    is_hash = fields.take("<B") == 1
+    kind = fields.take("<B")
+    is_hash, has_scores = kind == 1, kind == 3
     found = []
     for _ in range(fields.varint()):
         sizes = [fields.varint() for _ in range(1 + is_hash)]
         found.append([fields.take("<%ds" % size) for size in sizes])
+        if has_scores:
+            fields.take("<d")
     fields.end()
     return dict(found) if is_hash else [member for member, in found]
 

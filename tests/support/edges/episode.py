@@ -105,7 +105,7 @@ class Episode:
         return other_commands, other_replies
 
     def check_request(self, request: Request) -> None:
-        context, commands = request
+        context, commands, _ = request
         self.history.append("%s %s" % (context, abridged(commands)))
         replies = request.send(self.client)
         self.history[-1] += "\n    -> " + abridged(replies)

@@ -11,6 +11,7 @@ from support.edges.rules import FAMILIES, GENERIC, Rule, name_of
 COMMAND_COST = 16 * ARGUMENT_COST
 # Lua's unpack() returns fewer than 8,000 values, in Redis too.
 LUA_ARGUMENTS_MAX = 7900
+IDLE_WRITE = ["DEL", "absent"]
 SCRIPT = """
 local replies, at = {}, 1
 while at <= #ARGV do
@@ -49,6 +50,7 @@ def abridged(value: Any) -> str:
 class Request(NamedTuple):
     context: str  # "alone", "multi" or "lua"
     commands: list[list]
+    is_between_writes: bool = False  # of a read that is alone
 
     def wire_commands(self) -> list[list]:
         if self.context == "multi":
@@ -57,6 +59,8 @@ class Request(NamedTuple):
             return [["EVAL", SCRIPT, 0, *(word for command in self.commands
                                           for word in (len(command), *command))
                      ]]
+        if self.is_between_writes:
+            return [IDLE_WRITE, *self.commands, IDLE_WRITE]
         return self.commands
 
     def send(self, client: RespClient) -> list | RespError:
@@ -65,15 +69,16 @@ class Request(NamedTuple):
         # After a protocol error, the node replies and closes the connection.
         with contextlib.suppress(ConnectionError):
             client.socket.sendall(b"".join(map(encode, commands)))
-        errors = []
+        errors, replies = [], []
         for _ in commands:
             reply = client.receive()
+            replies.append(reply)
             if isinstance(reply, RespError):
                 if "Protocol error" in str(reply):
                     return reply
                 errors.append(reply)
         if self.context == "alone":
-            return [reply]
+            return [replies[self.is_between_writes]]
         return errors[0] if isinstance(reply, RespError) else reply
 
 
@@ -115,6 +120,11 @@ class Generator:
             return b"noscript" not in flags and len(command) < LUA_ARGUMENTS_MAX
         return context == "multi" and b"no_multi" not in flags
 
+    def send_alone(self, command: list) -> Request:
+        is_read = b"readonly" in self.flags[name_of(command)]
+        return Request("alone", [command],
+                       is_read and self.chance.random() < 0.5)
+
     def repeat_rule(self, rule: Rule) -> list[list]:
         count = self.arguments.near(self.arguments.count_edge)
         self.arguments.begin(self.chance.choice(("many", "parts")), count)
@@ -152,4 +162,4 @@ class Generator:
             if commands and all(self.allows(context, one) for one in commands):
                 yield Request(context, commands)
             else:
-                yield from (Request("alone", [one]) for one in commands)
+                yield from map(self.send_alone, commands)

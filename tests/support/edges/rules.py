@@ -84,7 +84,8 @@ TEXTS = {
         ZREMRANGEBYSCORE key score score; ZRANGESTORE key key 0|1 index
         ZUNIONSTORE key 2 key key; ZINTERSTORE key 2 key key |WEIGHTS,0,0
         ZDIFFSTORE key 2 key key; ZRANGE key 0 index WITHSCORES; ZRANK key old
-        ZMSCORE key [ old ]
+        ZMSCORE key [ old ]; ZREVRANGE key 0 0|9|count; ZCOUNT key score score
+        ZSCORE key old; ZREVRANK key old
         """,
     "equal_scores": """
         +ZADD key [ 0 new ]; ZREMRANGEBYLEX key -|bound bound; *ZREM key [ old ]
