@@ -117,7 +117,7 @@ resp_run_pfadd(struct resp_call *call)
 bool
 resp_is_short_pfadd(const struct resp_call *call)
 {
-	return call->command->run == resp_run_pfadd &&
+	return resp_is_called(call, "pfadd") &&
 	    call->count <= 2 + SHORT_PFADD_ELEMENTS_MAX &&
 	    call->arguments[1].size > 0 &&
 	    call->arguments[1].size <= call->server->key_bytes_max;
