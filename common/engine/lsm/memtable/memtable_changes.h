@@ -2,8 +2,7 @@
  * memtable_changes - finds the keys that a memtable has got since a sequence.
  *
  * Failure  STATUS_CORRUPT where the bytes are malformed.
- * Limits   If the changes exceed the ring of recent puts, takes a few
- *          nanoseconds for each key of the memtable, changed or not.
+ * Limits   Takes a few nanoseconds for each of its keys, changed or not.
  */
 #ifndef COMMON_ENGINE_LSM_MEMTABLE_MEMTABLE_CHANGES_H
 #define COMMON_ENGINE_LSM_MEMTABLE_MEMTABLE_CHANGES_H
@@ -22,7 +21,7 @@ memtable_on_change(void *context, const struct entry *entry, struct error *err);
 
 /*
  * Visits each key whose newest version up to `sequence_max` was written after
- * `since`, in no order. Parts may be left out.
+ * `since`, in no order. The parts of a recycling memtable are left out.
  */
 enum status memtable_changes_visit(const struct memtable_reader *reader,
     uint64_t since, uint64_t sequence_max, memtable_on_change *on_change,

@@ -1,7 +1,7 @@
 /*
  * memtable_format - the bytes of a memtable, for its writer and its reader.
  *
- *	| header | buckets | ring | entries ->  ...  free  ...  <- order |
+ *	| header | buckets | entries ->  ...  free  ...  <- order |
  *
  * Integers are the machine's own: the file never leaves it, nor outlives its
  * run of the kernel. Offsets are 32-bit numbers of 8-byte units from the
@@ -15,9 +15,6 @@
  * A bucket's low half is its newest node's offset. The upper half has a bit
  * set, one of 32 by the hash's top bits, for each of its nodes: so a lookup
  * of a key that is not here nearly always ends without touching a node.
- *
- * The *ring* lists the most recent puts, so that DBSIZE finds the changed keys
- * without a pass over all nodes. Put n has slot n modulo its size.
  *
  * Order grows downwards. The first MEMTABLE_TAIL_COUNT nodes are sorted into
  * a *run*, an array of node offsets; so are the next, and so on. After each of
@@ -60,9 +57,6 @@
 #define MEMTABLE_TAIL_COUNT 32
 #define MEMTABLE_RUNS_MAX 48
 #define MEMTABLE_FENCE_EVERY 8
-#define MEMTABLE_BUCKETS_PER_RING_SLOT 128
-#define MEMTABLE_RING_SIZE_MIN 64
-#define MEMTABLE_RING_SIZE_MAX 2048
 
 /* No offset has this bit, so only a reader that expects it can follow it. */
 #define MEMTABLE_PART UINT32_C(0x80000000)
@@ -91,24 +85,8 @@ struct memtable_header {
 	uint8_t unused_range_line[60];
 	_Atomic uint32_t newest_node; /* (shared) */
 	_Atomic uint32_t order; /* (shared); towards smaller offsets */
-	/* (shared) Of the ring; stays 0 if the writer keeps none. */
-	_Atomic uint32_t put_count;
-	uint8_t unused_node_line[52];
+	uint8_t unused_node_line[56];
 };
-
-/*
- * Returns the number of slots of the ring, which is a power of two. A memtable
- * of under 1 MiB has none, because a pass over its nodes is quick.
- */
-static inline uint32_t
-memtable_ring_size(uint32_t bucket_count)
-{
-	uint32_t size = bucket_count / MEMTABLE_BUCKETS_PER_RING_SLOT;
-
-	if (size < MEMTABLE_RING_SIZE_MIN)
-		return 0;
-	return size < MEMTABLE_RING_SIZE_MAX ? size : MEMTABLE_RING_SIZE_MAX;
-}
 
 /* The bit in a bucket that stands for keys with this hash. */
 static inline uint64_t

@@ -43,12 +43,9 @@ struct memtable_writer {
 	uint8_t *base;
 	size_t size_bytes;
 	size_t low; /* where the free space begins */
-	size_t used_fixed; /* bytes of header, buckets and ring */
+	size_t used_fixed; /* bytes of header and buckets */
 	struct memtable_header *header;
 	_Atomic uint64_t *buckets;
-	_Atomic uint64_t *ring;
-	uint32_t ring_size;
-	uint32_t put_count;
 	uint32_t newest_node;
 	uint64_t first_sequence;
 	struct memtable_tiers tiers;
@@ -137,11 +134,7 @@ init_writer(struct memtable_writer *writer, struct file *file, void *base,
 	writer->buckets = (_Atomic uint64_t *)(writer->header + 1);
 	writer->first_sequence = options->first_sequence;
 	memtable_map_init(&writer->reader, base, size_bytes);
-	writer->ring = writer->buckets + writer->header->bucket_count;
-	writer->ring_size = memtable_ring_size(writer->header->bucket_count);
-	writer->used_fixed =
-	    ((size_t)writer->reader.first + writer->ring_size) *
-	    MEMTABLE_UNIT_BYTES;
+	writer->used_fixed = (size_t)writer->reader.first * MEMTABLE_UNIT_BYTES;
 	writer->low = writer->used_fixed;
 	memtable_tiers_init(&writer->tiers, base, size_bytes);
 }
@@ -306,9 +299,7 @@ memtable_capacity_for(size_t entries, size_t bytes, size_t ranges)
 	    entries * ENTRY_OVERHEAD_BYTES + ranges * RANGE_OVERHEAD_BYTES +
 	    memtable_tiers_bytes(entries);
 
-	/* At most, the ring takes one byte in 2,048, and buckets one in 16. */
-	needed +=
-	    u64_min(needed / 1024, MEMTABLE_RING_SIZE_MAX * sizeof(uint64_t));
+	/* Of all bytes, the buckets take one in sixteen at most. */
 	needed += needed / 15 + PAGE_BYTES;
 	needed -= needed % PAGE_BYTES;
 	return u64_max(needed, MEMTABLE_CAPACITY_BYTES_MIN);
@@ -472,22 +463,6 @@ node_add(struct memtable_writer *writer, const struct entry *entry,
 	return node;
 }
 
-/* A slot has the node's offset in its upper half, and the version's below. */
-static inline void
-ring_add(struct memtable_writer *writer, const struct memtable_node *node)
-{
-	uint64_t offset = (uint64_t)((const uint8_t *)node - writer->base) /
-	    MEMTABLE_UNIT_BYTES;
-
-	atomic_store_explicit(
-	    &writer->ring[writer->put_count++ & (writer->ring_size - 1)],
-	    offset << 32 |
-		atomic_load_explicit(&node->newest, memory_order_relaxed),
-	    memory_order_release);
-	atomic_store_explicit(&writer->header->put_count, writer->put_count,
-	    memory_order_release);
-}
-
 static inline __attribute__((always_inline)) void
 add_entry(struct memtable_writer *writer, const struct entry *entry,
     uint64_t hash, bool is_part)
@@ -514,8 +489,6 @@ add_entry(struct memtable_writer *writer, const struct entry *entry,
 		if (is_part)
 			writer->stats.rewritten_bytes += entry->value.size;
 	}
-	if (!is_part && writer->ring_size > 0)
-		ring_add(writer, node);
 	writer->stats.version_count++;
 	writer->stats.tombstone_count += entry->kind == ENTRY_TOMBSTONE;
 	if (entry->deadline_ms != 0)

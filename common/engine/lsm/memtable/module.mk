@@ -4,7 +4,6 @@ $(call library,common/engine/lsm/memtable,\
     memtable_shortcuts.c memtable_tiers.c memtable_writer.c,\
     common/os common/engine/lsm/record,)
 $(call unit_tests,common/engine/lsm/memtable,\
-    test_memtable test_memtable_changes test_memtable_damage \
-    test_memtable_format \
+    test_memtable test_memtable_damage test_memtable_format \
     test_memtable_model test_memtable_readers test_memtable_reuse \
     test_memtable_tiers)
