@@ -1,10 +1,9 @@
 /*
- * Random commands of consumer groups give the same writes and replies as in
- * release 0.7.0, down to the bytes of each node.
+ * Random commands of consumer groups keep giving the same writes and replies,
+ * down to the bytes of each node.
  *
- * The expected digests come from the apply code of that release. They must
- * never change, or replicas of different releases diverge. So the seeds are
- * fixed.
+ * The expected digests must never change, or replicas of different releases
+ * diverge. So the seeds are fixed.
  */
 #include <inttypes.h>
 #include <stdio.h>
