@@ -379,8 +379,12 @@ table_reader_prefetch_entry(const struct table_reader *reader, uint64_t hash)
 	bool may_hold = false;
 	unsigned slot;
 
-	/* Elsewhere the way to an entry leads through its block. */
-	if (!table_reader_in_place(reader) || reader->line_count == 0)
+	/*
+	 * Elsewhere the way to an entry leads through its block. In a cold
+	 * table, reading the line could wait for the disk.
+	 */
+	if (!table_reader_in_place(reader) || reader->line_count == 0 ||
+	    reader->cold_left > 0)
 		return false;
 	matches = point_index_match(line, point_index_fingerprint(hash));
 	while (point_index_next(&matches, &slot)) {
