@@ -76,6 +76,24 @@ touch_window(const struct lookup_call *call, uint64_t offset)
 	return true;
 }
 
+/* Before a read across pieces, which may reach into the next window. */
+static enum status
+touch_pieces(const struct lookup_call *call, uint64_t offset, uint64_t size,
+    struct error *err)
+{
+	struct table_reader *reader = call->reader;
+	const struct table_section *blocks =
+	    &reader->sections[TABLE_SECTION_BLOCKS];
+	uint64_t last = u64_min(offset + size, blocks->size) - 1;
+
+	if (size <= FAULT_WINDOW_BYTES &&
+	    !table_section_is_touched(blocks, last))
+		(void)touch_window(call, last);
+	return table_reader_expect_section(reader, call->pin,
+	    TABLE_SECTION_BLOCKS, offset, size, table_reader_is_due(reader),
+	    err);
+}
+
 static bool
 reads_only_part(const struct lookup_call *call)
 {
@@ -201,9 +219,7 @@ match_at_offset(
 		STATUS_OK)
 		return err->code;
 	if (table_reader_crosses(offset, reader->entry_bytes) &&
-	    table_reader_expect_section(reader, call->pin, TABLE_SECTION_BLOCKS,
-		offset, reader->entry_bytes, table_reader_is_due(reader),
-		err) != STATUS_OK)
+	    touch_pieces(call, offset, reader->entry_bytes, err) != STATUS_OK)
 		return err->code;
 	if (size > TABLE_BLOCK_RAW_BYTES_MAX)
 		size = TABLE_BLOCK_RAW_BYTES_MAX;
@@ -212,8 +228,7 @@ match_at_offset(
 		    err, STATUS_CORRUPT, "malformed entry at %" PRIu64, offset);
 	if (next > reader->entry_bytes && table_reader_crosses(offset, next) &&
 	    !skips_value(call) &&
-	    table_reader_expect_section(reader, call->pin, TABLE_SECTION_BLOCKS,
-		offset, next, table_reader_is_due(reader), err) != STATUS_OK)
+	    touch_pieces(call, offset, next, err) != STATUS_OK)
 		return err->code;
 	return match_mapped(call, bytes, err);
 }

@@ -198,6 +198,8 @@ removed_file_is_read_on_through_its_mapping(void)
 static void
 damaged_page_costs_its_entries_alone(void)
 {
+	/* Longer than a block's trailer, which no lookup reads. */
+	static const uint8_t damage[TABLE_PIECE_BYTES / 2] = "damage";
 	struct subject subject;
 	int fd;
 	size_t failed_count;
@@ -205,7 +207,8 @@ damaged_page_costs_its_entries_alone(void)
 	setup(&subject);
 	fd = open(scratch_path(&subject.scratch, "table"), O_WRONLY);
 	CHECK(fd >= 0);
-	CHECK(pwrite(fd, "damage", 6, TABLE_PIECE_BYTES + 100) == 6);
+	CHECK(pwrite(fd, damage, sizeof(damage), TABLE_PIECE_BYTES + 100) ==
+	    sizeof(damage));
 	close(fd);
 	failed_count = get_all(&subject);
 	CU_ASSERT(failed_count > 0);
