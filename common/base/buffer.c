@@ -27,6 +27,25 @@ grow_large(struct buffer *buffer, size_t needed)
 	buffer->data = mem_resize(buffer->data, buffer->capacity);
 }
 
+/* Moves the content to the front of a larger allocation. */
+static void
+reallocate(struct buffer *buffer, size_t capacity)
+{
+	size_t content = buffer_size(buffer);
+	uint8_t *data;
+
+	/* realloc() may extend it in place, but otherwise copies all of it. */
+	if (buffer->start == 0 && content >= buffer->capacity / 2) {
+		data = mem_resize(buffer->data, capacity);
+	} else {
+		data = mem_resize(NULL, capacity);
+		memcpy(data, buffer->data + buffer->start, content);
+		mem_free(buffer->data);
+	}
+	buffer->data = data;
+	buffer->capacity = capacity;
+}
+
 /* Is not inlined, so that buffer_reserve() saves no registers. */
 static __attribute__((noinline)) uint8_t *
 make_room(struct buffer *buffer, size_t size)
@@ -45,18 +64,11 @@ make_room(struct buffer *buffer, size_t size)
 	} else if (content + size > DOUBLING_BYTES_MAX) {
 		grow_large(buffer, content + size);
 	} else {
-		uint8_t *data;
-
 		if (capacity < BUFFER_BYTES_MIN)
 			capacity = BUFFER_BYTES_MIN;
 		while (capacity < content + size)
 			capacity *= 2;
-		data = mem_resize(NULL, capacity);
-		if (buffer->data != NULL)
-			memcpy(data, buffer->data + buffer->start, content);
-		mem_free(buffer->data);
-		buffer->data = data;
-		buffer->capacity = capacity;
+		reallocate(buffer, capacity);
 	}
 	buffer->start = 0;
 	buffer->end = content;

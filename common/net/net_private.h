@@ -71,6 +71,7 @@ struct stream {
 	 */
 	struct slice fresh;
 	struct buffer kept;
+	size_t expected_bytes; /* stream_expect(); 0 outside on_data */
 	struct buffer output;
 	/* stream_hold.c: */
 	size_t held_bytes; /* all of `output`; 0 if it is not held */

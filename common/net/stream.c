@@ -28,6 +28,9 @@
 #define READ_MORE_MIN (16 * 1024)
 #define READ_MORE_MAX (1024 * 1024)
 
+/* A peer may announce more than it sends. Larger input grows as it arrives. */
+#define EXPECTED_BYTES_MAX (4u << 20)
+
 /* So much output memory is kept for the next streams. */
 #define SPARE_OUTPUT_BYTES_MAX (256 * 1024)
 
@@ -193,6 +196,17 @@ end_tell(struct stream *stream)
 		stream_finish(stream);
 }
 
+static void
+reserve_expected(struct stream *stream)
+{
+	size_t size =
+	    u64_excess(stream->expected_bytes, buffer_size(&stream->kept));
+
+	stream->expected_bytes = 0;
+	if (stream->spooled_input == NULL)
+		(void)buffer_reserve(&stream->kept, size + READ_MORE_MIN);
+}
+
 /* One on_data, and what follows from it. */
 static void
 stream_turn(struct stream *stream)
@@ -210,6 +224,8 @@ stream_turn(struct stream *stream)
 	stream->fresh = SLICE_EMPTY;
 	if (stream->state == STREAM_CLOSED)
 		return;
+	if (UNLIKELY(stream->expected_bytes > 0))
+		reserve_expected(stream);
 	if (left.size > 0)
 		buffer_append_slice(&stream->kept, left);
 	else if (UNLIKELY(stream->spooled_input != NULL))
@@ -278,7 +294,9 @@ stream_receive(struct stream *stream)
 	ssize_t got;
 
 	if (have > 0 && stream->cipher == NULL) {
-		size = u64_max(have, READ_MORE_MIN);
+		size = kept->capacity - kept->end;
+		if (size < READ_MORE_MIN)
+			size = u64_max(have, READ_MORE_MIN);
 		size = u64_min(size, READ_MORE_MAX);
 		place = buffer_reserve(kept, size);
 	}
@@ -522,6 +540,12 @@ stream_consume(struct stream *stream, size_t size)
 	CHECK(size <= stream->fresh.size);
 	stream->fresh.data += size;
 	stream->fresh.size -= size;
+}
+
+void
+stream_expect(struct stream *stream, size_t size)
+{
+	stream->expected_bytes = size <= EXPECTED_BYTES_MAX ? size : 0;
 }
 
 uint64_t

@@ -222,6 +222,12 @@ struct stream *stream_create(struct net *net, int fd,
 struct slice stream_input(const struct stream *stream);
 void stream_consume(struct stream *stream, size_t size);
 
+/*
+ * Inside on_data: the input will grow to this size. Its memory is then taken at
+ * once, so that it is not copied as it grows.
+ */
+void stream_expect(struct stream *stream, size_t size);
+
 /* How many bytes have ever come; those of the input are the last ones. */
 uint64_t stream_received_bytes(const struct stream *stream);
 

@@ -119,6 +119,9 @@ await_rest(struct session *session, const struct request *request)
 	    !session_claim(
 		session, session->kept_bytes + request->memory_bytes))
 		return session_hold(session, SESSION_WAITING);
+	/* HTTP consumes a body as it arrives. */
+	if (is_large && request->size == 0)
+		stream_expect(session->stream, request->memory_bytes);
 	if (request->invite != NULL)
 		request->invite(request->out);
 	stream_consume(session->stream, request->size);
