@@ -59,6 +59,7 @@
 enum scan_phase {
 	LOAD_CURSOR,
 	READ_PAGE,
+	FINISH_PAGE,
 	FIND_END,
 	SAVE_CURSOR,
 	SELECT,
@@ -386,28 +387,30 @@ has_restart_mark(uint64_t id)
 	return (id & SCAN_CURSOR_RESTARTED) == SCAN_CURSOR_RESTARTED;
 }
 
-/* Chooses a random id that no stored cursor has. */
+/* Chooses a random id that no stored cursor has, unless *id is one already. */
 static enum status
 choose_id(const struct scan_run *run, uint64_t *id, struct error *err)
 {
 	const struct resp_call *call = run->call;
 	bool is_restarted = run->scan->is_restarted;
 	const struct scan_cursor_store *cursors = call->cursors;
-	struct scan_cursor other = {.database = call->database};
-	bool found = true;
 
-	while (found || other.id == 0 ||
-	    has_restart_mark(other.id) != is_restarted) {
-		random_fill(&other.id, sizeof(other.id));
-		other.id >>= 64 - SCAN_CURSOR_ID_BITS;
-		if (is_restarted)
-			other.id |= SCAN_CURSOR_RESTARTED;
-		if (cursors->find(cursors->context, &other, &found, err) !=
-		    STATUS_OK)
+	for (;;) {
+		struct scan_cursor other = {
+		    .id = *id, .database = call->database};
+		bool found = true;
+
+		if (*id != 0 && has_restart_mark(*id) == is_restarted &&
+		    cursors->find(cursors->context, &other, &found, err) !=
+			STATUS_OK)
 			return err->code;
+		if (!found)
+			return STATUS_OK;
+		random_fill(id, sizeof(*id));
+		*id >>= 64 - SCAN_CURSOR_ID_BITS;
+		if (is_restarted)
+			*id |= SCAN_CURSOR_RESTARTED;
 	}
-	*id = other.id;
-	return STATUS_OK;
 }
 
 /* Returns an upper bound of the keys that the database has. */
@@ -431,17 +434,21 @@ finish_page(struct scan_run *run)
 	uint64_t keys_left = cursor->id != 0
 	    ? cursor->keys_left
 	    : 2 * count_entries(call) + SPARE_KEYS;
-	struct error ignored;
+	struct error err;
 
-	scan->next = (struct scan_cursor){.database = call->database,
+	/* After a wait for the disk, the same id is looked up again. */
+	scan->phase = FINISH_PAGE;
+	scan->next = (struct scan_cursor){.id = scan->next.id,
+	    .database = call->database,
 	    .parent = cursor->id,
 	    .obsolete = cursor->parent,
 	    .keys_left =
 		keys_left > scan->visited ? keys_left - scan->visited : 0,
 	    .start = buffer_slice(&call->task->resume),
 	    .end = cursor->end};
-	if (choose_id(run, &scan->next.id, &ignored) != STATUS_OK)
-		return begin_selection(run);
+	if (choose_id(run, &scan->next.id, &err) != STATUS_OK)
+		return err.code == STATUS_COLD ? ANSWER_AGAIN
+					       : begin_selection(run);
 	/* The overlay of a script worker cannot be read backwards. */
 	return cursor->id == 0 && !resp_runs_with_scripts(call)
 	    ? find_end(run)
@@ -551,7 +558,8 @@ load_cursor(struct scan_run *run)
 	} else if (cursors != NULL &&
 	    cursors->find(cursors->context, &stored, &found, &err) !=
 		STATUS_OK) {
-		return resp_reply_failure(call, &err);
+		return err.code == STATUS_COLD ? ANSWER_WAITS
+					       : resp_reply_failure(call, &err);
 	} else if (found) {
 		scan->cursor = stored;
 		scan->position = position;
@@ -574,6 +582,7 @@ resp_run_scan(struct resp_call *call)
 	static enum answer (*const phases[])(struct scan_run * run) = {
 	    [LOAD_CURSOR] = load_cursor,
 	    [READ_PAGE] = read_page,
+	    [FINISH_PAGE] = finish_page,
 	    [FIND_END] = find_end,
 	    [SAVE_CURSOR] = save_cursor,
 	    [SELECT] = select_keys,

@@ -77,7 +77,7 @@ scan_cursor_find(const struct tcp_store *store, struct cursor_cache *cache,
 	char key[ENTRY_KEY_BYTES];
 	struct tcp_entry entry;
 
-	if (store->get(store->context, SYSTEM_DATABASE,
+	if (store->ask(store->context, SYSTEM_DATABASE,
 		format_key(out->database, out->id, key), &entry, found,
 		err) != STATUS_OK)
 		return err->code;
