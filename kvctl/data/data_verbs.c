@@ -68,8 +68,8 @@ data_take_keys(const struct kvctl *kvctl,
 	return code;
 }
 
-static enum exit_code
-take_ttl(const char *text, uint64_t *ttl_ms)
+enum exit_code
+data_take_ttl(const char *text, uint64_t *ttl_ms)
 {
 	struct error err;
 
@@ -149,7 +149,7 @@ prepare_put(const struct kvctl *kvctl, struct frame_request *request,
 	enum exit_code code = data_take_condition(kvctl, request);
 
 	if (code == EXIT_DONE && ttl != NULL)
-		code = take_ttl(ttl, &request->ttl_ms);
+		code = data_take_ttl(ttl, &request->ttl_ms);
 	if (code != EXIT_DONE)
 		return code;
 	if (kvctl->word_count == 2 && strcmp(kvctl->words[1], "-") != 0) {
@@ -427,14 +427,38 @@ kvctl_get(const struct kvctl *kvctl)
 	return EXIT_DONE;
 }
 
-/* Sets or removes the deadline. */
+/* Sends an EXPIRE or PERSIST, under the condition of --if-sequence. */
+static enum exit_code
+write_deadline(const struct kvctl *kvctl, const struct frame_request *write,
+    struct frame_result *result)
+{
+	struct frame_request check = {
+	    .opcode = FRAME_OPCODE_CHECK, .key = write->key};
+	struct frame_request request = *write;
+	struct frame_reply reply;
+	struct buffer list = {0};
+	enum exit_code code = data_take_condition(kvctl, &check);
+
+	if (check.flags != 0)
+		request = frame_request_checked(&check, write, &list);
+	if (code == EXIT_DONE)
+		code = node_client_ask(kvctl, &request, &reply);
+	buffer_deinit(&list);
+	if (code == EXIT_DONE)
+		*result = frame_reply_last_result(&reply);
+	return code;
+}
+
+/* Sets or removes the deadline. JSON output has the key's new sequence. */
 static enum exit_code
 change_ttl(const struct kvctl *kvctl)
 {
 	struct frame_request request = {
 	    .opcode = FRAME_OPCODE_PERSIST, .key = kvctl_key(kvctl)};
-	struct frame_reply reply;
+	struct frame_result result = {0};
+	struct frame_entry entry;
 	enum exit_code code = EXIT_DONE;
+	json_t *done;
 
 	if (arguments_has(kvctl->arguments, OPTION_CONSISTENCY))
 		return kvctl_misuse(kvctl,
@@ -442,17 +466,22 @@ change_ttl(const struct kvctl *kvctl)
 		    "it");
 	if (strcmp(kvctl->words[1], "never") != 0) {
 		request.opcode = FRAME_OPCODE_EXPIRE;
-		code = take_ttl(kvctl->words[1], &request.ttl_ms);
+		code = data_take_ttl(kvctl->words[1], &request.ttl_ms);
 	}
 	if (code == EXIT_DONE)
-		code = node_client_ask(kvctl, &request, &reply);
-	if (code != EXIT_DONE || reply.result.affected)
+		code = write_deadline(kvctl, &request, &result);
+	/* PERSIST also leaves a key alone that has no deadline. */
+	if (code == EXIT_DONE && !result.affected)
+		code = request.opcode == FRAME_OPCODE_EXPIRE
+		    ? kvctl_not_found()
+		    : read_key(kvctl, FRAME_OPCODE_STAT, &entry);
+	if (code != EXIT_DONE || !kvctl->is_json)
 		return code;
-	if (request.opcode == FRAME_OPCODE_EXPIRE)
-		return kvctl_not_found();
-	/* It may be there and never have had a deadline. */
-	request.opcode = FRAME_OPCODE_STAT;
-	return node_client_ask(kvctl, &request, &reply);
+	done = json_pack("{s:b}", "done", true);
+	if (result.affected)
+		output_set_number(done, "sequence", result.sequence);
+	output_json(done);
+	return EXIT_DONE;
 }
 
 enum exit_code
@@ -462,7 +491,11 @@ kvctl_ttl(const struct kvctl *kvctl)
 	enum exit_code code;
 
 	if (kvctl->word_count == 2)
-		return kvctl_confirm(kvctl, change_ttl(kvctl));
+		return change_ttl(kvctl);
+	if (arguments_has(kvctl->arguments, OPTION_IF_SEQUENCE))
+		return kvctl_misuse(kvctl,
+		    "--if-sequence applies to setting a TTL, not to reading "
+		    "it");
 	code = read_key(kvctl, FRAME_OPCODE_STAT, &entry);
 	if (code != EXIT_DONE)
 		return code;

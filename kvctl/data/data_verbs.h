@@ -18,4 +18,7 @@ data_take_condition(const struct kvctl *kvctl, struct frame_request *request);
 enum exit_code data_take_keys(const struct kvctl *kvctl,
     void (*add)(struct buffer *list, struct slice key), struct buffer *list);
 
+/* Parses a time to live. MISUSED, after it has printed the reason. */
+enum exit_code data_take_ttl(const char *text, uint64_t *ttl_ms);
+
 #endif

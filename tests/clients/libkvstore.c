@@ -60,7 +60,13 @@ call_for_one_key(struct kvstore *store)
 	EXPECT(kvstore_persist(store, text("k")) == KVSTORE_OK);
 	EXPECT(kvstore_ttl(store, text("k"), &ttl_ms) == KVSTORE_OK);
 	EXPECT(ttl_ms == 0);
-	EXPECT(kvstore_expire(store, text("k"), 1000) == KVSTORE_OK);
+	EXPECT(kvstore_expire(store, text("k"), 60000) == KVSTORE_OK);
+	for (int i = 0; i < 2; i++)
+		EXPECT(kvstore_expire_if(store, text("k"), 60000,
+			   kvstore_last_result(store)->sequence) == KVSTORE_OK);
+	EXPECT(kvstore_expire_if(store, text("k"), 1,
+		   kvstore_last_result(store)->sequence - 1) ==
+	    KVSTORE_CONDITION_FAILED);
 	EXPECT(kvstore_delete(store, text("k")) == KVSTORE_OK);
 	EXPECT(kvstore_get(store, text("k"), &value) == KVSTORE_NOT_FOUND);
 	EXPECT(kvstore_increment(store, text("n"), 7, &sum) == KVSTORE_OK);

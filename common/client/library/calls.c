@@ -111,6 +111,31 @@ kvstore_expire(struct kvstore *store, struct kvstore_bytes key, uint64_t ttl_ms)
 }
 
 enum kvstore_status
+kvstore_expire_if(struct kvstore *store, struct kvstore_bytes key,
+    uint64_t ttl_ms, uint64_t condition)
+{
+	struct frame_request check = request_on(FRAME_OPCODE_CHECK, key);
+	struct frame_request expire = request_expire(key, ttl_ms);
+	struct frame_request batch;
+	struct frame_result result;
+	struct frame_reply reply;
+	struct buffer list = {0};
+	const char *why;
+	enum kvstore_status status = request_check(&expire, &why);
+
+	if (status != KVSTORE_OK)
+		return store_set_result(store, status, why);
+	request_set_condition(&check, condition);
+	batch = frame_request_checked(&check, &expire, &list);
+	if (store_call(store, &batch, &reply) == KVSTORE_OK) {
+		result = frame_reply_last_result(&reply);
+		request_take_result(&expire, &result, &store->result);
+	}
+	buffer_deinit(&list);
+	return store->result.status;
+}
+
+enum kvstore_status
 kvstore_persist(struct kvstore *store, struct kvstore_bytes key)
 {
 	return write_to(store, request_on(FRAME_OPCODE_PERSIST, key));

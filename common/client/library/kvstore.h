@@ -181,6 +181,13 @@ enum kvstore_status kvstore_increment(struct kvstore *store,
 enum kvstore_status kvstore_expire(
     struct kvstore *store, struct kvstore_bytes key, uint64_t ttl_ms);
 
+/*
+ * The same under a condition of kvstore_put_if(), which renews a lock. Every
+ * renewal is a write: the result's `sequence` is the condition for the next.
+ */
+enum kvstore_status kvstore_expire_if(struct kvstore *store,
+    struct kvstore_bytes key, uint64_t ttl_ms, uint64_t condition);
+
 /* The key never expires; OK also if there is none. */
 enum kvstore_status
 kvstore_persist(struct kvstore *store, struct kvstore_bytes key);

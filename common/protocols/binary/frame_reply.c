@@ -403,3 +403,14 @@ frame_reply_decode(
 		    decode_detail(failure->status, &failure->text);
 	return STATUS_OK;
 }
+
+struct frame_result
+frame_reply_last_result(const struct frame_reply *reply)
+{
+	struct frame_result last = reply->result;
+	struct slice list = reply->list;
+
+	for (struct frame_result next; frame_reply_next_result(&list, &next);)
+		last = next;
+	return last;
+}

@@ -146,4 +146,7 @@ bool frame_reply_next_value(struct slice *list, struct frame_entry *out);
 bool frame_reply_next_entry(struct slice *list, struct frame_entry *out);
 bool frame_reply_next_result(struct slice *list, struct frame_result *out);
 
+/* Returns the result of a single write, or of the last write of a BATCH. */
+struct frame_result frame_reply_last_result(const struct frame_reply *reply);
+
 #endif

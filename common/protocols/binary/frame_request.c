@@ -522,6 +522,17 @@ frame_request_decode(const struct frame *frame,
 	return status;
 }
 
+struct frame_request
+frame_request_checked(const struct frame_request *check,
+    const struct frame_request *write, struct buffer *list)
+{
+	frame_list_add_command(list, check);
+	frame_list_add_command(list, write);
+	return (struct frame_request){.opcode = FRAME_OPCODE_BATCH,
+	    .count = 2,
+	    .list = buffer_slice(list)};
+}
+
 bool
 frame_list_next_key(struct slice *list, struct slice *key)
 {

@@ -57,6 +57,13 @@ void frame_list_add_command(
     struct buffer *list, const struct frame_request *request);
 
 /*
+ * Returns a BATCH of a CHECK and a write that has no conditions on sequences of
+ * its own: EXPIRE or PERSIST. Its items are appended to the empty `list`.
+ */
+struct frame_request frame_request_checked(const struct frame_request *check,
+    const struct frame_request *write, struct buffer *list);
+
+/*
  * Checks everything about a frame's request, the items of its list included.
  * FRAME_STATUS_OK and *out filled, or the status and text of the refusal;
  * then *index is which command of a BATCH is at fault.

@@ -372,8 +372,13 @@ http_batch_write_result(struct buffer *out, enum command_op op,
 		buffer_printf(out, "{}");
 		break;
 	default:
-		buffer_printf(out, "{\"changed\":%s}",
-		    result->affected ? "true" : "false");
+		/* A new deadline is a write, so it gives the key a new tag. */
+		if (result->affected)
+			buffer_printf(out,
+			    "{\"changed\":true,\"etag\":\"%" PRIu64 "\"}",
+			    sequence);
+		else
+			buffer_printf(out, "{\"changed\":false}");
 	}
 }
 

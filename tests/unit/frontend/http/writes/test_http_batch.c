@@ -370,7 +370,8 @@ results_are_told_by_operation(void)
 	    slice_of_string("{\"results\":[{\"etag\":\"101\"},"
 			    "{\"deleted\":false},"
 			    "{\"etag\":\"103\",\"number\":-7},"
-			    "{\"changed\":true},{\"changed\":false}]}\n")));
+			    "{\"changed\":true,\"etag\":\"104\"},"
+			    "{\"changed\":false}]}\n")));
 	buffer_deinit(&out);
 	buffer_deinit(&bytes);
 }
