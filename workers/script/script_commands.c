@@ -382,6 +382,9 @@ run_or_stage(struct script_commands *commands, struct resp_call *call)
 		run_found(commands, call);
 	if (buffer_size(&staging->request) > 0)
 		script_commands_abort(commands, "it waits for a large value");
+	/* If the write is another transaction's, this one runs again alone. */
+	if (staging->needs_sequence)
+		script_commands_abort(commands, RESP_UNCOMMITTED_SEQUENCE);
 }
 
 void

@@ -19,6 +19,10 @@
 #include "frontend/redis/bulk/staged_value.h"
 #include "frontend/redis/commands/resp_handlers.h"
 
+#define RESP_UNCOMMITTED_SEQUENCE                                            \
+	"a write has no sequence before it commits; send KV.SEQUENCE after " \
+	"the transaction"
+
 struct function_compiler;
 
 /* The state of one run of a transaction, kept by the worker. */
@@ -40,6 +44,8 @@ struct resp_staging {
 	 */
 	bool has_fallback;
 	bool needs_fallback;
+	/* KV.SEQUENCE has met an uncommitted write, which has no sequence. */
+	bool needs_sequence;
 };
 
 struct staged_value {

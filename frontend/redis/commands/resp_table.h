@@ -66,7 +66,7 @@ enum resp_flag {
 #define CMD_SIZE_LIMITED CMD_BIT(34) /* fails if a stored value is too large */
 #define CMD_POPS CMD_BIT(35) /* the same, if it has a count in argument 2 */
 #define CMD_READS_ANY_TYPE CMD_BIT(36) /* reads the elements of any type */
-#define CMD_READS_DEADLINE CMD_BIT(37)
+#define CMD_READS_METADATA CMD_BIT(37) /* a key's deadline or sequence */
 #define CMD_READS_LENGTH CMD_BIT(38) /* only the number of elements */
 #define CMD_SCRIPT_CACHE CMD_BIT(39) /* reads or changes the script cache */
 

@@ -52,6 +52,8 @@ ROWS = [
     ("kv.list kv.delprefix", ANY, ()),
     # Likewise: tests/system/kvctl/test_remote_status.
     ("kv.status", ANY, ()),
+    # Likewise: tests/system/locks/test_renewals.
+    ("kv.sequence", ANY, ()),
     # No packaged server has the JSON module: tests/system/json.
     ("json.*", ANY, ()),
     # Nor a current search module: tests/system/search.

@@ -4,6 +4,7 @@
 #include "frontend/core/session/logged_query.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/resp_query.h"
+#include "frontend/redis/commands/resp_staged.h"
 #include "frontend/redis/commands/replies/resp_long_read.h"
 #include "frontend/redis/commands/replies/resp_multi_get.h"
 #include "frontend/redis/commands/strings/resp_string.h"
@@ -222,6 +223,35 @@ resp_run_ttl(struct resp_call *call)
 	else
 		resp_write_integer(call->out,
 		    (int64_t)(name[0] == 'p' ? ms : (ms + 500) / 1000));
+	return ANSWER_REPLIED;
+}
+
+/*
+ * KV.SEQUENCE key [IFEQ value]. With IFEQ, a client whose lock has expired
+ * cannot take the next holder's sequence for its own fencing token.
+ */
+enum answer
+resp_run_kv_sequence(struct resp_call *call)
+{
+	bool compares = call->count > 2;
+	struct tcp_entry entry;
+	bool found;
+
+	if (compares &&
+	    (call->count != 4 || !resp_is_word(call->arguments[2], "ifeq")))
+		return resp_refuse(call, RESP_ERROR_SYNTAX);
+	if (!(compares ? resp_look_up_string : look_up_header)(
+		call, 1, &entry, &found))
+		return resp_unread(call);
+	if (!found ||
+	    (compares && !slice_equal(entry.value, call->arguments[3]))) {
+		resp_write_null(call->out, resp_protocol(call));
+	} else if (entry.sequence == 0 && call->staging != NULL) {
+		call->staging->needs_sequence = true;
+		return resp_refuse(call, "ERR " RESP_UNCOMMITTED_SEQUENCE);
+	} else {
+		resp_write_integer(call->out, (int64_t)entry.sequence);
+	}
 	return ANSWER_REPLIED;
 }
 

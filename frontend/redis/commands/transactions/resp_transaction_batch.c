@@ -45,7 +45,7 @@ resp_transaction_has_result(const struct resp_call *read)
 	if (!has_elements(command))
 		return command->container == NULL &&
 		    (command->flags &
-			(CMD_READS_DEADLINE | CMD_READS_ANY_TYPE)) == 0;
+			(CMD_READS_METADATA | CMD_READS_ANY_TYPE)) == 0;
 	if ((command->flags & CMD_MEMBERS) != 0)
 		return !value_type_is_ordered(resp_value_type(command));
 	return (command->flags & CMD_READS_LENGTH) != 0;
