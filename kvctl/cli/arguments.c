@@ -100,6 +100,25 @@ unknown_option(
 	    shown, text);
 }
 
+static bool
+is_lock(const struct arguments *arguments)
+{
+	return arguments->word_count > 0 &&
+	    strcmp(arguments->words[0], "lock") == 0;
+}
+
+/* Only kvctl lock has flock's letters: elsewhere -n suggests a database. */
+static enum option
+find_flock_option(const char *name, size_t size)
+{
+	static const char letters[] = "nwEc";
+	static const enum option options[] = {OPTION_NONBLOCK, OPTION_WAIT,
+	    OPTION_CONFLICT_EXIT_CODE, OPTION_EXEC};
+	const char *letter = size == 1 ? strchr(letters, *name) : NULL;
+
+	return letter != NULL ? options[letter - letters] : OPTION_COUNT;
+}
+
 /* Takes the option at argv[*index], and moves over its value. */
 static enum status
 take_option(char **argv, int *index, struct arguments *out, struct error *err)
@@ -110,6 +129,8 @@ take_option(char **argv, int *index, struct arguments *out, struct error *err)
 	const char *value = name[size] == '=' ? name + size + 1 : NULL;
 	enum option option = option_find(name, size);
 
+	if (option == OPTION_COUNT && is_lock(out))
+		option = find_flock_option(name, size);
 	if (option == OPTION_COUNT)
 		return unknown_option(text, name, size, err);
 	if (out->options[option] != NULL)
@@ -144,6 +165,10 @@ arguments_parse(int argc, char **argv, struct arguments *out, struct error *err)
 		if (has_options && argv[i][0] == '-' && argv[i][1] != '\0' &&
 		    !isdigit((unsigned char)argv[i][1])) {
 			if (strcmp(argv[i], "--") == 0) {
+				/* An empty variable would hold the lock. */
+				if (i + 1 == argc && is_lock(out))
+					return error_set(err, STATUS_INVALID,
+					    "no command follows --");
 				has_options = false;
 				continue;
 			}
@@ -152,6 +177,9 @@ arguments_parse(int argc, char **argv, struct arguments *out, struct error *err)
 			continue;
 		}
 		argv[out->word_count++] = argv[i];
+		/* Options after `lock NAME COMMAND` are the command's. */
+		if (out->word_count == 3 && is_lock(out))
+			has_options = false;
 	}
 	return STATUS_OK;
 }

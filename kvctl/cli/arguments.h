@@ -2,7 +2,8 @@
  * arguments - the command line of kvctl: a verb, its words and its options.
  *
  * Options begin with one dash or two, may stand anywhere, and take their value
- * from behind "=" or from the next argument. "--" ends them.
+ * from behind "=" or from the next argument. "--" ends them, and so does the
+ * command of kvctl lock.
  *
  * Ownership  Everything is borrowed from argv, in which the words are moved
  *            to the front: there may be as many as a command line has.

@@ -30,6 +30,11 @@ enum exit_code {
 	EXIT_INCOMPLETE = 5, /* set by kvctl_shortfall() */
 	EXIT_MISUSED = 64, /* EX_USAGE */
 	EXIT_NO_OUTPUT = 74, /* EX_IOERR */
+	/* Of kvctl lock, which also returns any exit code of its command. */
+	EXIT_LOCK_TAKEN = 1,
+	EXIT_NOT_EXECUTED = 69, /* EX_UNAVAILABLE, as in flock */
+	EXIT_NO_PROCESS = 71, /* EX_OSERR */
+	EXIT_LOCK_LOST = 75, /* EX_TEMPFAIL */
 };
 
 struct kvctl {

@@ -319,6 +319,7 @@ static const struct {
     {"del", "kvctl delete"},
     {"describe", "kvctl get"},
     {"dump", "kvctl export"},
+    {"elect", "kvctl lock"},
     {"endpoint", "kvctl status"},
     {"exists", "kvctl get"},
     {"expire", "kvctl ttl"},

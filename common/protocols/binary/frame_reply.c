@@ -1,5 +1,6 @@
 #include "common/protocols/binary/frame_reply.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "common/base/check.h"
@@ -216,6 +217,22 @@ take_entry(struct slice *input, struct frame_entry *out)
 	out->type = (uint8_t)(out->sequence >> FRAME_TYPE_SHIFT);
 	out->sequence &= (UINT64_C(1) << FRAME_TYPE_SHIFT) - 1;
 	return true;
+}
+
+bool
+frame_reply_is_evicting(const struct frame_reply *reply, unsigned database)
+{
+	struct slice list = frame_reply_info(reply, "evicting_databases");
+	struct slice name;
+	char number[16];
+
+	snprintf(number, sizeof(number), "%u", database);
+	while (list.size > 0) {
+		(void)text_cut(&list, ',', &name);
+		if (slice_equal(name, slice_of_string(number)))
+			return true;
+	}
+	return false;
 }
 
 bool

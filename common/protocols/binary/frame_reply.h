@@ -139,6 +139,10 @@ enum status frame_reply_decode(const struct frame *frame,
 struct slice
 frame_reply_info(const struct frame_reply *reply, const char *name);
 
+/* Returns true if the reply to INFO lists the database as evicting keys. */
+bool
+frame_reply_is_evicting(const struct frame_reply *reply, unsigned database);
+
 /* Take the next item off a decoded list; false at its end. */
 bool frame_reply_next_pair(
     struct slice *list, struct slice *name, struct slice *value);

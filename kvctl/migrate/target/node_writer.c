@@ -3,7 +3,6 @@
 #include "common/base/check.h"
 #include "common/base/text.h"
 #include "common/codec/append.h"
-#include "common/codec/decimal.h"
 #include "common/engine/types/elements.h"
 #include "common/engine/types/value_parts.h"
 #include "common/client/moment.h"
@@ -66,9 +65,7 @@ check_eviction(struct node_writer *writer, struct error *err)
 {
 	const struct frame_request info = {.opcode = FRAME_OPCODE_INFO};
 	struct frame_reply reply;
-	struct slice name;
-	struct slice list;
-	int64_t number;
+	unsigned number = 0;
 
 	/* --check works without a node. */
 	if (writer->link.nodes.endpoint_count == 0)
@@ -76,13 +73,10 @@ check_eviction(struct node_writer *writer, struct error *err)
 	if (node_link_call(&writer->link, &info, &reply, err) != STATUS_OK)
 		return err->code;
 	writer->checked_ms = moment_ms();
-	list = frame_reply_info(&reply, "evicting_databases");
-	do {
-		if (list.size == 0)
+	while (!writer->is_target[number] ||
+	    !frame_reply_is_evicting(&reply, number))
+		if (++number > UINT8_MAX)
 			return STATUS_OK;
-		(void)text_cut(&list, ',', &name);
-	} while (!decimal_parse(name, &number) ||
-	    !writer->is_target[(uint8_t)number]);
 	writer->has_eviction = true;
 	return error_set(err, STATUS_OVER_QUOTA,
 	    "database %d evicts keys at its size limit, so the import could "

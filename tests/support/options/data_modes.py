@@ -7,9 +7,9 @@ from typing import Any
 from support.clients.resp_client import RespClient
 from support.nodes.cluster_nodes import Cluster
 from support.nodes.deployment import WORKERS, Deployment
-from support.nodes.node import PATIENCE, Node
+from support.nodes.node import KVCTL, PATIENCE, Node
 from support.options.command import Command
-from support.options.evidence import Differs, Later, Sooner
+from support.options.evidence import Differs, Later, Reports, Sooner
 from support.options.fixture import Fixture
 from support.options.modes import NODE, Mode
 from support.polling import poll_until
@@ -203,6 +203,7 @@ DELETE = DATABASE, SEQUENCE, SHARD, "--path $.x", "--prefix a"
 SCAN = (*READ, SHARD, "--prefix b", "--start a2", "--end a2", "--limit 1")
 WATCH = (DATABASE, "--after {later_place}", "--count 1",
          "--exec 'touch ran'")
+PRINT_TTL = """--exec '%s ttl new --endpoint {endpoint} | wc -c'""" % KVCTL
 GRANTS = "--prefix b", "--db 1", "--password-file password"
 ESCAPED_PREFIX = Differs("--escaped", beside=r"--prefix '\x61'")
 
@@ -254,6 +255,17 @@ MODES = [
          Differs("--prefix a"), Sooner("--escaped", beside=r"--prefix '\x61'"),
          Sooner("--shard 2", words="watch", instead="--shard 1",
                 beside="--after ''", fixture=ShardedTraffic)),
+    Mode("lock new --exec 'touch ran'" + NODE, Keys, "--exec 'touch other'",
+         Differs(DATABASE, words="lock only0", beside="--nonblock"),
+         Differs("--escaped", words=r"lock '\x6eew'", beside=PRINT_TTL),
+         Sooner("--output json", omit="--exec",
+                until=lambda run: run.output().startswith("{")),
+         Differs("--conflict-exit-code 0", words="lock a", beside="--nonblock"),
+         Differs("--ttl 1h", beside=PRINT_TTL),
+         Reports("--verbose", "acquired"),
+         *(Sooner(option, words="lock a", beside="--conflict-exit-code 0")
+           for option in ("--nonblock", "--wait 1ms")),
+         Sooner("--close", beside="--exec 'tail -f --pid=$PPID /dev/null &'")),
     Mode("command GET a" + NODE, Keys, *READ, SHARD,
          Differs("--escaped", words=r"command GET '\x61'")),
     Mode("command KEYS only*" + NODE, Keys, *READ,

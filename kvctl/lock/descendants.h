@@ -1,0 +1,17 @@
+/*
+ * descendants - signals the processes that this one has started, directly or
+ * not. The caller is a subreaper, so that it also keeps the orphans among them.
+ *
+ * Limits  Without /proc nothing is signalled. Nor is a process of another
+ *         user, unless the caller is privileged.
+ */
+#ifndef KVCTL_LOCK_DESCENDANTS_H
+#define KVCTL_LOCK_DESCENDANTS_H
+
+/* Signals parents before their children. */
+void descendants_signal(int number);
+
+/* Sends SIGKILL and reaps children until none is left. */
+void descendants_kill(void);
+
+#endif
