@@ -198,11 +198,13 @@ run_get(struct http_call *call, struct request *request)
 		answer = ANSWER_DENIED;
 	if (answer != ANSWER_DONE)
 		return answer;
-	call->reply.is_raw = http_request_wants_raw(call->http);
+	call->reply.is_download = call->target.is_raw;
+	call->reply.is_raw =
+	    call->target.is_raw || http_request_wants_raw(call->http);
 	if (UNLIKELY(call->reply.is_raw && !value_type_is_string(entry.type))) {
 		http_problem_set_field(&call->problem, 409, "key",
 		    "the value is a %s, which has no raw representation: "
-		    "request application/json",
+		    "request application/json from /-/kv/{key}",
 		    value_type_name(entry.type));
 		return reply_problem(call, request);
 	}

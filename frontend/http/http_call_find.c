@@ -211,8 +211,12 @@ has_path(struct slice query)
 static bool
 find_key(struct http_call *call, struct request *request)
 {
-	if (has_path(call->target.query))
+	if (UNLIKELY(call->target.is_raw)) {
+		if (!is_read_put_or_delete(call->http))
+			return refuse_method(call);
+	} else if (has_path(call->target.query)) {
 		return find_document(call, request);
+	}
 	switch (call->http->verb) {
 	case HTTP_VERB_GET:
 	case HTTP_VERB_HEAD:

@@ -25,6 +25,16 @@
 #define UNBUFFERED \
 	"Cache-Control: no-store, no-transform\r\nX-Accel-Buffering: no\r\n"
 
+/*
+ * A browser saves such a body. It does not render it, run it as a script or a
+ * style sheet, or give it to a page of another site.
+ */
+#define DOWNLOAD_FIELDS                                            \
+	"Content-Disposition: attachment\r\n"                      \
+	"X-Content-Type-Options: nosniff\r\n"                      \
+	"Content-Security-Policy: default-src 'none'; sandbox\r\n" \
+	"Cross-Origin-Resource-Policy: same-origin\r\n"
+
 #define PUT(to, text) put((to), (text), sizeof(text) - 1)
 
 static inline uint8_t *
@@ -114,12 +124,15 @@ static void
 reply_raw(const struct http_reply *reply, const struct tcp_entry *entry)
 {
 	size_t body = reply->is_head ? 0 : entry->value.size;
-	uint8_t *start = buffer_reserve(reply->out, HEAD_BYTES_MAX + body);
+	uint8_t *start = buffer_reserve(
+	    reply->out, HEAD_BYTES_MAX + sizeof(DOWNLOAD_FIELDS) + body);
 	uint8_t *to = put_start(start, reply, 200);
 	char ttl[HTTP_TTL_BYTES_MAX];
 	size_t ttl_size = ttl_write(entry->ttl_ms, ttl);
 
 	to = PUT(to, "Content-Type: application/octet-stream\r\n" ENTRY_FIELDS);
+	if (reply->is_download)
+		to = PUT(to, DOWNLOAD_FIELDS);
 	to = put_tag(to, reply, entry->sequence);
 	if (ttl_size > 0) {
 		to = PUT(to, "TTL-Seconds: ");

@@ -25,6 +25,7 @@ struct http_reply {
 	bool closes; /* the last one on its connection */
 	bool is_raw; /* about an entry as its bare value, not as JSON ... */
 	bool is_doubtful; /* ... though JSON may have been meant */
+	bool is_download; /* a bare value that a browser may have requested */
 	bool names_error; /* a problem has `error`, for Upstash's clients */
 	/* Of a read that was content with what the node has: */
 	bool has_lag;

@@ -63,7 +63,7 @@ struct http_limits {
 	size_t batch_bytes_max;
 };
 
-/* The body is a bare value: its media type is application/octet-stream. */
+/* Returns true if the body is a bare value, by its media type or its path. */
 bool http_request_is_raw(const struct http_request *request);
 
 /* Returns true if the body's media type is that of a JSON merge patch. */

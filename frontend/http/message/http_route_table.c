@@ -40,9 +40,14 @@ static const struct route bridged[HTTP_BRIDGED_ROUTES] = {
     [HTTP_BRIDGED_STATUS] = {.methods = "GET, HEAD"},
 };
 
+static const struct route raw_value = {
+    "GET, HEAD, PUT, DELETE", .checks_tags = true};
+
 static const struct route *
 find_route(const struct http_target *target)
 {
+	if (target->is_raw)
+		return &raw_value;
 	if (target->resource == HTTP_RESOURCE_BRIDGED)
 		return &bridged[target->route];
 	if (target->resource == HTTP_RESOURCE_BROWSE &&

@@ -10,6 +10,7 @@
 #include "frontend/http/message/http_page.h"
 
 #define CONSOLE_FILES "-/console/"
+#define RAW_VALUES "-/raw/"
 
 /* Writes at most text.size bytes to `to`; -1 at a '%' that is no escape. */
 static ssize_t
@@ -78,6 +79,13 @@ http_target_is_command(struct slice target)
 	    http_target_origin_form(target), slice_of_string("/-/command"));
 }
 
+bool
+http_target_is_raw(struct slice target)
+{
+	return slice_starts_with(
+	    http_target_origin_form(target), slice_of_string("/" RAW_VALUES));
+}
+
 static bool
 find_bridged(struct slice path, struct http_target *out)
 {
@@ -125,8 +133,9 @@ find_other(
 		return true;
 	}
 	return http_problem_set(problem, 404,
-	    "/-/ is the console; the other paths under it are kv/{key}, keys, "
-	    "batch, edit, command, command/pipeline, command/multi-exec, "
+	    "/-/ is the console; the other paths under it are kv/{key}, "
+	    "raw/{key}, keys, batch, edit, command, command/pipeline, "
+	    "command/multi-exec, "
 	    "status, watch, trace, elements, groups, consumers, "
 	    "pending, search, sizes, shards, indexes, indexes/{name}, query "
 	    "and openapi.json");
@@ -161,12 +170,13 @@ resource_find(struct slice path, size_t key_bytes_max, struct http_target *out,
 				out->resource = others[i].resource;
 				return true;
 			}
-		if (!text_take(&path, "-/kv/"))
+		if (!text_take(&path, out->is_raw ? RAW_VALUES : "-/kv/"))
 			return find_other(path, out, problem);
 	}
 	if (path.size == 0)
 		return http_problem_set_field(problem, 400, "key",
-		    "the key is empty: it follows /-/kv/, as in /-/kv/mykey");
+		    "the key is empty: it follows the slash, as in /%smykey",
+		    out->is_raw ? RAW_VALUES : "-/kv/");
 	if (path.size > key_bytes_max)
 		return http_problem_set_limit(
 		    problem, 414, "key", "the key", key_bytes_max);
@@ -191,6 +201,8 @@ http_target_parse(struct slice target, size_t key_bytes_max,
 	out->field = SLICE_EMPTY;
 	out->query = text_behind(path, 1);
 	(void)text_cut(&out->query, '?', &path);
+	/* Before decoding, like the limit of the body (http_target_is_raw()). */
+	out->is_raw = slice_starts_with(path, slice_of_string(RAW_VALUES));
 	if (path.size > 0 && memchr(path.data, '%', path.size) != NULL) {
 		/*
 		 * With room for the query, or the key would move later; and

@@ -14,7 +14,7 @@
 #include "frontend/http/message/http_problem.h"
 
 enum http_resource {
-	HTTP_RESOURCE_KEY, /* /{key} and /-/kv/{key} */
+	HTTP_RESOURCE_KEY, /* /{key}, /-/kv/{key} and /-/raw/{key} */
 	HTTP_RESOURCE_KEYS, /* /-/keys */
 	HTTP_RESOURCE_BATCH, /* /-/batch */
 	HTTP_RESOURCE_WATCH, /* /-/watch */
@@ -49,6 +49,7 @@ struct http_target {
 	 */
 	struct slice key;
 	uint8_t database; /* that the query names */
+	bool is_raw; /* KEY: /-/raw/{key} */
 	bool is_local; /* local=true: only the keys of this shard */
 	struct slice
 	    field; /* of its hash, that the query names; no data: none */
@@ -66,6 +67,9 @@ struct slice http_target_origin_form(struct slice target);
 
 /* Returns true if the target is /-/command, or is below it. */
 bool http_target_is_command(struct slice target);
+
+/* Returns true if the target is below /-/raw/. */
+bool http_target_is_raw(struct slice target);
 
 /* False, and the problem is set, if the target names nothing. */
 bool http_target_parse(struct slice target, size_t key_bytes_max,

@@ -169,7 +169,8 @@ http_put_parse(const struct http_request *request, struct slice query,
 		return false;
 	if (http_request_is_raw(request)) {
 		command->value = request->body;
-		out->is_doubtful = is_document(request->body);
+		out->is_doubtful = is_document(request->body) &&
+		    !http_target_is_raw(request->target);
 	} else if (!parse_json(request->body, arena, out, &ttl_ms, problem)) {
 		return false;
 	}
