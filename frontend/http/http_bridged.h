@@ -12,6 +12,8 @@ struct bridged_call;
 struct front;
 struct http_call;
 struct http_reply;
+struct http_subscription;
+struct state_coder;
 struct write_result;
 
 struct http_bridged_routes {
@@ -22,6 +24,15 @@ struct http_bridged_routes {
 	void (*reply)(struct bridged_call *bridged,
 	    const struct write_result *result, struct http_reply *reply);
 	void (*close_call)(struct bridged_call *bridged);
+	/* For a call that has one; see subscribe_route.h. */
+	struct {
+		void (*on_room)(struct http_subscription *subscription);
+		void (*finish)(struct http_subscription *subscription);
+		bool (*is_in_event)(
+		    const struct http_subscription *subscription);
+		void (*code)(struct http_call *call, struct state_coder *coder);
+		void (*close)(struct http_subscription *subscription);
+	} subscription;
 };
 
 extern const struct http_bridged_routes *http_bridged_routes;

@@ -80,6 +80,8 @@ http_call_deinit(struct http_call *call)
 {
 	if (call->bridged != NULL)
 		http_bridged_routes->close_call(call->bridged);
+	if (call->subscription != NULL)
+		http_bridged_routes->subscription.close(call->subscription);
 	http_browse_close(call->browse);
 	http_edit_close(call->edit);
 	http_list_close(call->list);

@@ -31,6 +31,7 @@ struct http_browse;
 struct http_edit;
 struct http_list;
 struct http_staged;
+struct http_subscription;
 struct http_sweep;
 struct http_trace;
 struct http_watch;
@@ -73,6 +74,7 @@ struct http_call {
 	struct http_sweep *sweep; /* the deletion of a prefix, or NULL */
 	struct http_watch *watch; /* who follows changes, or NULL */
 	struct http_trace *trace; /* of GET /-/trace, or NULL */
+	struct http_subscription *subscription; /* to channels, or NULL */
 };
 
 /* Finds what it needs; false, and the problem is set, if it is wrong. */

@@ -136,10 +136,60 @@ is_read_put_or_delete(const struct http_request *http)
 	    http->verb == HTTP_VERB_DELETE;
 }
 
+/* The other parameters are words of the command. */
+static bool
+parse_command_parameter(void *consistency,
+    const struct http_parameter *parameter, struct http_problem *problem)
+{
+	return !slice_is_word(parameter->name, "consistency") ||
+	    http_consistency_parse(parameter->value, consistency, problem);
+}
+
+/* Refuses a request that a link, an image or a form may have caused. */
+static bool
+check_sender(struct http_call *call)
+{
+	const struct http_request *http = call->http;
+
+	if (http_request_is_cross_site(http))
+		return http_problem_set_field(&call->problem, 403, "Origin",
+		    "commands from other sites are not allowed");
+	return http->verb != HTTP_VERB_GET ||
+	    http_request_is_from_program(http) ||
+	    (call->target.route == HTTP_BRIDGED_SUBSCRIBE &&
+		http_request_wants_events(http)) ||
+	    http_problem_set_field(&call->problem, 403, "Authorization",
+		"a link must not run a command: use POST, or send the header "
+		"Authorization: Bearer TOKEN");
+}
+
+static bool
+find_path_command(struct http_call *call, struct request *request)
+{
+	bool subscribes = call->target.route == HTTP_BRIDGED_SUBSCRIBE;
+	enum http_verb verb = call->http->verb;
+
+	if (verb != HTTP_VERB_GET && verb != HTTP_VERB_POST &&
+	    (verb != HTTP_VERB_PUT || subscribes))
+		return refuse_method(call);
+	if (!check_sender(call) ||
+	    !prepare_bridged(call, request, call->target.route))
+		return false;
+	if (!subscribes)
+		return http_query_take(call->target.query,
+		    &call->tools->scratch, parse_command_parameter,
+		    &request->consistency, &call->problem);
+	/* Any response ends the connection, so a call subscribes only once. */
+	request->is_last = call->reply.closes = true;
+	return check_no_query(call);
+}
+
 static bool
 find_bridged(struct http_call *call, struct request *request,
     enum http_bridged_route route)
 {
+	if (route == HTTP_BRIDGED_PATH || route == HTTP_BRIDGED_SUBSCRIBE)
+		return find_path_command(call, request);
 	if (route == HTTP_BRIDGED_STATUS)
 		return is_read(call->http) ? check_no_query(call) &&
 			prepare_bridged(call, request, route)

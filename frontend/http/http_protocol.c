@@ -491,12 +491,20 @@ http_on_room(struct session *session)
 
 	http_watch_on_room(http->call.watch);
 	http_trace_on_room(http->call.trace);
+	if (http->call.subscription != NULL)
+		http_bridged_routes->subscription.on_room(
+		    http->call.subscription);
 }
 
 static void
 http_on_finish(struct session *session)
 {
-	http_watch_finish(((struct http *)session->protocol_state)->call.watch);
+	struct http *http = session->protocol_state;
+
+	http_watch_finish(http->call.watch);
+	if (http->call.subscription != NULL)
+		http_bridged_routes->subscription.finish(
+		    http->call.subscription);
 }
 
 static bool
@@ -542,7 +550,10 @@ http_progress(const struct session *session)
 		(session->has_part &&
 		    !http_assembler_can_replay(http->assembler)),
 	    .is_slow = http->call.sweep != NULL && session->writes.count > 0,
-	    .is_in_event = http_watch_is_in_group(http->call.watch),
+	    .is_in_event = http_watch_is_in_group(http->call.watch) ||
+		(http->call.subscription != NULL &&
+		    http_bridged_routes->subscription.is_in_event(
+			http->call.subscription)),
 	};
 }
 
@@ -569,6 +580,30 @@ code_partial_request(struct session *session, struct state_coder *coder)
 }
 
 /*
+ * Passes a trace or a subscription. Release 0.7.0 has a flag for the trace
+ * here, so after a rollback it closes only the subscribers.
+ */
+static void
+code_feed(struct http_call *call, struct state_coder *coder)
+{
+	enum {
+		NONE,
+		TRACE,
+		SUBSCRIPTION
+	} feed = NONE;
+
+	if (call->trace != NULL)
+		feed = TRACE;
+	else if (call->subscription != NULL)
+		feed = SUBSCRIPTION;
+	STATE_NUMBER(coder, feed, SUBSCRIPTION);
+	if (feed == TRACE)
+		http_trace_code(call, coder);
+	else if (feed == SUBSCRIPTION)
+		http_bridged_routes->subscription.code(call, coder);
+}
+
+/*
  * Not passed, of struct http:
  *   set up again         shared
  *   as its input, above  assembler
@@ -584,7 +619,7 @@ http_code(struct session *session, struct state_coder *coder)
 	state_buffer(coder, &http->credentials, HTTP_FIELDS_BYTES_MAX);
 	code_partial_request(session, coder);
 	http_watch_code(session, &http->call.watch, coder);
-	http_trace_code(&http->call, coder);
+	code_feed(&http->call, coder);
 }
 
 static const struct session_protocol http_protocol = {

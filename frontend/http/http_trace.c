@@ -36,18 +36,11 @@ parse_parameter(void *context, const struct http_parameter *parameter,
 	    problem, 400, "query", "the parameters are sampled and slower_us");
 }
 
-/*
- * Another site cannot read the lines, but could slow the node down. Its images
- * and frames send no Origin.
- */
+/* Another site cannot read the lines, but could slow the node down. */
 static bool
 check_site(const struct http_request *request, struct http_problem *problem)
 {
-	struct slice site = request->fields[HTTP_FIELD_SEC_FETCH_SITE];
-
-	return (!http_request_is_foreign(request) &&
-		   !slice_is_word(site, "cross-site") &&
-		   !slice_is_word(site, "same-site")) ||
+	return !http_request_is_cross_site(request) ||
 	    http_problem_set_field(
 		problem, 403, "Origin", "cross-origin traces are not allowed");
 }
@@ -152,8 +145,6 @@ http_trace_code(struct http_call *call, struct state_coder *coder)
 {
 	struct http_trace *trace;
 
-	if (!state_flag(coder, call->trace != NULL))
-		return;
 	if (call->trace == NULL)
 		call->trace = mem_new(sizeof(*trace));
 	trace = call->trace;

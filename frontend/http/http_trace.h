@@ -28,7 +28,7 @@ enum answer http_trace_run(
 /* The client has read all lines. NULL is allowed. */
 void http_trace_on_room(struct http_trace *trace);
 
-/* Encodes or decodes the call's trace, or that it has none. */
+/* Encodes or decodes the call's trace. */
 void http_trace_code(struct http_call *call, struct state_coder *coder);
 
 /* NULL is allowed. */

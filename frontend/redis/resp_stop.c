@@ -12,7 +12,7 @@ resp_stop_is_new(const struct session *session)
 	const struct resp_command *command = resp->call.command;
 
 	if (session->is_bridge)
-		return !resp->bridge.has_served;
+		return !resp->bridge.has_served && !resp->client.is_subscriber;
 	if (command == NULL)
 		return resp->stat == NULL;
 	return (command->flags & CMD_LOGS_IN) != 0 ||
@@ -26,8 +26,9 @@ resp_stop_is_in_transaction(const struct session *session)
 {
 	const struct resp *resp = session->protocol_state;
 
+	/* The request of a bridge's subscriber has no end to wait for. */
 	return resp->client.is_watching || resp->client.transaction != NULL ||
-	    resp->bridge.has_client;
+	    (resp->bridge.has_client && !resp->client.is_subscriber);
 }
 
 bool

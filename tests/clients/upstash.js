@@ -1,5 +1,5 @@
 // @upstash/redis and @upstash/ratelimit, with only a URL and a token:
-// upstash.js URL TOKEN commands|limits|loop
+// upstash.js URL TOKEN commands|limits|messages|loop
 const assert = require("assert");
 const { Redis } = require("@upstash/redis");
 const { Ratelimit } = require("@upstash/ratelimit");
@@ -71,6 +71,31 @@ async function limits() {
   assert((await redis.keys("*:events:*")).length > 0);
 }
 
+async function messages() {
+  const redis = new Redis({ url, token });
+  const next = (subscriber, type) => new Promise((resolve) => subscriber.on(type, resolve));
+  const channel = "room/é 1?";
+  const plain = redis.subscribe(channel);
+  const matching = redis.psubscribe("room*");
+  same(await Promise.all([next(plain, "subscribe"), next(matching, "psubscribe")]), [1, 1]);
+  for (const message of [{ text: "a,b\nc 😀" }, "x,y", "x".repeat(500000)]) {
+    const events = Promise.all([next(plain, "message"), next(matching, "pmessage")]);
+    await redis.publish(channel, message);
+    same(await events, [{ channel, message }, { pattern: "room*", channel, message }]);
+  }
+  const seen = [];
+  plain.on("message", (event) => seen.push(event.channel));
+  await redis.publish(channel, "x\nmessage,forged,1\ndata: message,forged,2");
+  const last = new Promise((resolve) => plain.on("message", (event) => event.message === "last" && resolve()));
+  await redis.publish(channel, "last");
+  await last;
+  same(seen, [channel, channel]);
+  await Promise.all([plain.unsubscribe(), matching.unsubscribe()]);
+  while (await redis.publish(channel, 1) > 0);
+  const refused = new Redis({ url, token: token + "x" }).subscribe(channel);
+  assert.match((await next(refused, "error")).message, /wrong or expired secret/);
+}
+
 // Prints a line for each round. A lost or repeated command ends the program.
 async function loop() {
   const redis = new Redis({ url, token });
@@ -85,7 +110,7 @@ async function loop() {
   }
 }
 
-({ commands, limits, loop })[part]().catch((error) => {
+({ commands, limits, messages, loop })[part]().catch((error) => {
   console.error(error);
   process.exit(1);
 });

@@ -3,11 +3,18 @@
  * strings is accepted if and only if jansson accepts it, with the same bytes.
  * So is a pipeline of any values, and each of its items is reported once.
  * Any reply becomes valid JSON, and a head is encoded as it was decoded.
+ * A command in a URL has a word for each segment. A subscriber's events do not
+ * depend on how its input is split, and no message forges another.
  */
 #include <jansson.h>
 
 #include "common/base/check.h"
+#include "common/base/text.h"
 #include "frontend/http/bridge/command_body.h"
+#include "frontend/http/bridge/command_path.h"
+#include "frontend/http/bridge/message_events.h"
+#include "frontend/http/message/http_target.h"
+#include "common/protocols/resp/resp_writer.h"
 #include "common/protocols/resp/bridge_format.h"
 #include "common/protocols/resp/reply_json.h"
 #include "tests/fuzz/fuzz.h"
@@ -152,6 +159,86 @@ decode_head(struct slice input)
 	buffer_deinit(&encoded);
 }
 
+static bool
+count_words(void *segments, const struct slice *words, uint32_t count,
+    struct http_problem *problem)
+{
+	struct buffer copy = {0};
+
+	CHECK(count >= *(size_t *)segments);
+	resp_write_command(&copy, words, count);
+	buffer_deinit(&copy);
+	return true;
+}
+
+static void
+decode_path(struct slice input)
+{
+	struct http_target target = {.query = input};
+	struct http_problem problem = {0};
+	size_t segments = 1;
+
+	(void)text_cut(&target.query, '?', &target.key);
+	for (size_t i = 0; i < target.key.size; i++)
+		segments += target.key.data[i] == '/';
+	CHECK(command_path_decode(
+		  &target, input, count_words, &segments, &problem) ||
+	    problem.status == 400);
+}
+
+/* The input arrives `step` bytes at a time. */
+static void
+convert_messages(struct slice input, size_t step, struct buffer *out)
+{
+	struct message_events events = {0};
+	struct slice arrived = slice_of(input.data, 0);
+
+	while (input.size > 0) {
+		size_t size = step < input.size ? step : input.size;
+		enum resp_read read;
+
+		arrived.size += size;
+		input = text_behind(input, size);
+		do
+			read = message_events_convert(&events, &arrived, out);
+		while (read == RESP_READ_OK);
+		if (read == RESP_READ_MALFORMED)
+			return;
+	}
+}
+
+static void
+compare_splits(struct slice input, bool is_one_message)
+{
+	struct buffer whole = {0};
+	struct buffer split = {0};
+	struct slice text;
+
+	convert_messages(input, SIZE_MAX, &whole);
+	convert_messages(input, 1, &split);
+	text = buffer_slice(&whole);
+	CHECK(slice_equal(text, buffer_slice(&split)));
+	if (is_one_message) {
+		CHECK(text_take_suffix(&text, "\n\n"));
+		CHECK(memchr(text.data, '\r', text.size) == NULL);
+		CHECK(memmem(text.data, text.size, "\n\n", 2) == NULL);
+		CHECK(memmem(text.data, text.size, "\ndata: m", 8) == NULL);
+	}
+	buffer_deinit(&whole);
+	buffer_deinit(&split);
+}
+
+static void
+convert_as_message(struct slice text)
+{
+	const struct slice words[] = {slice_of_string("message"), text, text};
+	struct buffer message = {0};
+
+	resp_write_command(&message, words, 3);
+	compare_splits(buffer_slice(&message), true);
+	buffer_deinit(&message);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -163,5 +250,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	decode_pipeline(input);
 	decode_head(input);
+	decode_path(input);
+	compare_splits(input, false);
+	convert_as_message(input);
 	return 0;
 }

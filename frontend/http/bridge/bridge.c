@@ -133,24 +133,28 @@ choose_next_worker(struct bridge *bridge)
 	    (unsigned)settings_u64(bridge->front->settings, CONFIG_TCP_WORKERS);
 }
 
-/*
- * Links are spread over the workers. Returns NULL if the next one is down, or
- * if descriptors are short. Even then, each lane gets one link.
- */
-static struct bridge_link *
-open_link(struct bridge *bridge, const struct lane *lane)
+int
+bridge_connect(struct bridge *bridge, bool is_essential)
 {
-	struct bridge_link *link;
 	int fd;
 
 	choose_next_worker(bridge);
 	fd = bridge_port_connect(bridge->front, bridge->worker);
+	if (fd < bridge->fd_end || is_essential)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+/* Each lane gets one link, even if descriptors are short. May return NULL. */
+static struct bridge_link *
+open_link(struct bridge *bridge, const struct lane *lane)
+{
+	int fd = bridge_connect(bridge, lane->busy_count == 0);
+	struct bridge_link *link;
+
 	if (fd < 0)
 		return NULL;
-	if (fd >= bridge->fd_end && lane->busy_count > 0) {
-		close(fd);
-		return NULL;
-	}
 	link = mem_new(sizeof(*link));
 	link->bridge = bridge;
 	link->fd = fd;

@@ -50,6 +50,12 @@ struct bridge *bridge_create(struct front *front);
 /* No exchange may be in progress. */
 void bridge_close(struct bridge *bridge);
 
+/*
+ * Connects to the next TCP worker. Returns -1 if it is down or, unless
+ * `is_essential`, if descriptors are short.
+ */
+int bridge_connect(struct bridge *bridge, bool is_essential);
+
 /* on_done() is called once, and never before this function has returned. */
 void bridge_start(struct bridge *bridge, struct bridge_exchange *exchange);
 

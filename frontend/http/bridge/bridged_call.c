@@ -145,17 +145,31 @@ on_done(struct bridge_exchange *exchange)
 	session_fill_reply(exchange->session, bridged->reply_number, &result);
 }
 
+struct bridge_head
+bridged_head(const struct session *session, struct stream_client *client)
+{
+	struct identity_login login = identity_describe(&session->identity);
+
+	if (client->peer[0] == '\0') {
+		stream_peer(session->stream, client->peer);
+		client->network = stream_network(session->stream);
+	}
+	return (struct bridge_head){.is_operator = login.is_operator,
+	    .is_certified = login.is_certified,
+	    .user = login.user,
+	    .secret = login.secret,
+	    .peer = slice_of_string(client->peer),
+	    .network = client->network};
+}
+
 static struct bridged_call *
 create_call(const struct http_call *call)
 {
 	struct bridged_call *bridged = mem_new(sizeof(*bridged));
-	const struct stream *stream = call->session->stream;
 
 	bridged->exchange.session = call->session;
 	bridged->exchange.on_done = on_done;
 	bridged->tools = call->tools;
-	stream_peer(stream, bridged->client.peer);
-	bridged->client.network = stream_network(stream);
 	return bridged;
 }
 
@@ -163,17 +177,9 @@ static void
 reset_call(struct bridged_call *bridged, const struct http_call *call,
     const struct request *request)
 {
-	struct identity_login login =
-	    identity_describe(&call->session->identity);
-
-	bridged->head = (struct bridge_head){.is_operator = login.is_operator,
-	    .is_certified = login.is_certified,
-	    .user = login.user,
-	    .secret = login.secret,
-	    .peer = slice_of_string(bridged->client.peer),
-	    .network = bridged->client.network,
-	    .consistency = request->consistency,
-	    .database = call->target.database};
+	bridged->head = bridged_head(call->session, &bridged->client);
+	bridged->head.consistency = request->consistency;
+	bridged->head.database = call->target.database;
 	bridged->verb = call->http->verb;
 	buffer_append_slice(&bridged->target, call->http->target);
 	bridged->declines_redirects =

@@ -58,6 +58,13 @@ void bridged_call_close(struct bridged_call *bridged);
 /* For routes */
 
 /*
+ * Returns a head with the session's login and address. It borrows from both
+ * arguments. `client` is zeroed at first, and caches the address.
+ */
+struct bridge_head
+bridged_head(const struct session *session, struct stream_client *client);
+
+/*
  * Begins the request. Before that, a route may set `is_transaction` and the
  * condition in the head. `key` is the subject of a condition.
  */

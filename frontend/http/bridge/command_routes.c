@@ -9,6 +9,7 @@
 #include "common/codec/append.h"
 #include "frontend/http/bridge/command_body.h"
 #include "frontend/http/bridge/command_filter.h"
+#include "frontend/http/bridge/command_path.h"
 #include "frontend/http/bridge/reply_scanner.h"
 #include "common/protocols/resp/reply_json.h"
 #include "common/protocols/resp/resp_writer.h"
@@ -66,6 +67,9 @@ build_commands(struct bridged_call *bridged, struct http_call *call)
 	buffer_append_byte(&bridged->notes, encoding.size > 0);
 	bridged->head.is_transaction = bridged->route == &transaction_route;
 	bridged_begin(bridged, SLICE_EMPTY);
+	if (call->target.route == HTTP_BRIDGED_PATH)
+		return command_path_decode(&call->target, call->http->body,
+		    add_command, bridged, &call->problem);
 	return command_body_decode(call->http->body,
 	    bridged->route != &command_route,
 	    is_pipeline ? add_to_pipeline : add_command,

@@ -1,6 +1,6 @@
 /*
- * command_routes - POST /-/command, with /pipeline and /multi-exec, in the
- * format of Upstash's REST API.
+ * command_routes - /-/command, with /pipeline, /multi-exec and commands in the
+ * path, in the format of Upstash's REST API.
  */
 #ifndef FRONTEND_HTTP_BRIDGE_COMMAND_ROUTES_H
 #define FRONTEND_HTTP_BRIDGE_COMMAND_ROUTES_H

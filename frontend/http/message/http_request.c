@@ -160,3 +160,23 @@ http_request_is_foreign(const struct http_request *request)
 	    strncasecmp((const char *)origin.data, (const char *)host.data,
 		host.size) != 0;
 }
+
+bool
+http_request_is_cross_site(const struct http_request *request)
+{
+	struct slice site = request->fields[HTTP_FIELD_SEC_FETCH_SITE];
+
+	return http_request_is_foreign(request) ||
+	    slice_is_word(site, "cross-site") ||
+	    slice_is_word(site, "same-site");
+}
+
+bool
+http_request_is_from_program(const struct http_request *request)
+{
+	struct slice field = request->fields[HTTP_FIELD_AUTHORIZATION];
+
+	/* A proxy may add the token, so a browser's own marks count too. */
+	return slice_is_word(take_until(&field, ' '), "bearer") &&
+	    !slice_is_word(request->fields[HTTP_FIELD_SEC_FETCH_SITE], "none");
+}

@@ -96,4 +96,16 @@ bool http_request_only_inspects(const struct http_request *request);
 /* A page of another site is behind the request, as far as a browser tells. */
 bool http_request_is_foreign(const struct http_request *request);
 
+/*
+ * Also returns true for another site's links, images and frames, which have no
+ * Origin. Browsers mark them only in requests to localhost or over HTTPS.
+ */
+bool http_request_is_cross_site(const struct http_request *request);
+
+/*
+ * Returns true if a GET was sent by a program, and cannot be a link or an
+ * image: it has a Bearer token, which a browser never adds by itself.
+ */
+bool http_request_is_from_program(const struct http_request *request);
+
 #endif

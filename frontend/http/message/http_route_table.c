@@ -34,6 +34,8 @@ static const struct route bridged[HTTP_BRIDGED_ROUTES] = {
     [HTTP_BRIDGED_COMMAND] = {.methods = "POST"},
     [HTTP_BRIDGED_PIPELINE] = {.methods = "POST"},
     [HTTP_BRIDGED_TRANSACTION] = {.methods = "POST"},
+    [HTTP_BRIDGED_PATH] = {.methods = "GET, POST, PUT"},
+    [HTTP_BRIDGED_SUBSCRIBE] = {.methods = "GET, POST"},
     [HTTP_BRIDGED_DOCUMENT] = {KEY_METHODS, .checks_tags = true},
     [HTTP_BRIDGED_INDEX] = {.methods = "GET, HEAD, PUT, DELETE"},
     [HTTP_BRIDGED_QUERY] = {.methods = "GET, HEAD, POST"},

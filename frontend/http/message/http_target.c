@@ -10,6 +10,7 @@
 #include "frontend/http/message/http_page.h"
 
 #define CONSOLE_FILES "-/console/"
+#define COMMANDS "-/command/"
 #define RAW_VALUES "-/raw/"
 
 /* Writes at most text.size bytes to `to`; -1 at a '%' that is no escape. */
@@ -114,6 +115,27 @@ find_bridged(struct slice path, struct http_target *out)
 	return true;
 }
 
+/* Takes a path that is not decoded, because a word may contain a slash. */
+static bool
+find_path_command(struct slice path, struct http_target *out)
+{
+	struct slice words = path;
+	struct slice name;
+
+	if (!text_take(&words, COMMANDS))
+		return false;
+	if (find_bridged(path, out))
+		return true;
+	out->resource = HTTP_RESOURCE_BRIDGED;
+	out->key = words;
+	(void)text_cut(&words, '/', &name);
+	out->route = slice_is_word(name, "subscribe") ||
+		slice_is_word(name, "psubscribe")
+	    ? HTTP_BRIDGED_SUBSCRIBE
+	    : HTTP_BRIDGED_PATH;
+	return true;
+}
+
 /* Finds a bridged route, a route with pages, or a file of the console. */
 static bool
 find_other(
@@ -185,12 +207,26 @@ resource_find(struct slice path, size_t key_bytes_max, struct http_target *out,
 }
 
 bool
+http_target_decode_segment(
+    struct buffer *out, struct slice segment, struct http_problem *problem)
+{
+	ssize_t size =
+	    decode(buffer_reserve(out, segment.size), segment, false);
+
+	if (size < 0)
+		return http_problem_set_field(problem, 400, "target",
+		    "a %% in the path is not followed by two hexadecimal "
+		    "digits");
+	buffer_commit(out, (size_t)size);
+	return true;
+}
+
+bool
 http_target_parse(struct slice target, size_t key_bytes_max,
     struct buffer *scratch, struct http_target *out,
     struct http_problem *problem)
 {
 	struct slice path = http_target_origin_form(target);
-	ssize_t size;
 
 	if (path.size == 0 || path.data[0] != '/' || is_unclean(path))
 		return http_problem_set_field(problem, 400, "target",
@@ -203,21 +239,19 @@ http_target_parse(struct slice target, size_t key_bytes_max,
 	(void)text_cut(&out->query, '?', &path);
 	/* Before decoding, like the limit of the body (http_target_is_raw()). */
 	out->is_raw = slice_starts_with(path, slice_of_string(RAW_VALUES));
+	if (UNLIKELY(find_path_command(path, out)))
+		return true;
 	if (path.size > 0 && memchr(path.data, '%', path.size) != NULL) {
+		size_t mark = buffer_size(scratch);
+
 		/*
 		 * With room for the query, or the key would move later; and
 		 * once more for a field out of it.
 		 */
-		uint8_t *to =
-		    buffer_reserve(scratch, path.size + 2 * out->query.size);
-
-		size = decode(to, path, false);
-		if (size < 0)
-			return http_problem_set_field(problem, 400, "target",
-			    "a %% in the path is not followed by two "
-			    "hexadecimal digits");
-		buffer_commit(scratch, (size_t)size);
-		path = slice_of(to, (size_t)size);
+		(void)buffer_reserve(scratch, path.size + 2 * out->query.size);
+		if (!http_target_decode_segment(scratch, path, problem))
+			return false;
+		path = text_behind(buffer_slice(scratch), mark);
 	}
 	return resource_find(path, key_bytes_max, out, problem);
 }

@@ -33,6 +33,8 @@ enum http_bridged_route {
 	HTTP_BRIDGED_COMMAND, /* /-/command */
 	HTTP_BRIDGED_PIPELINE, /* /-/command/pipeline */
 	HTTP_BRIDGED_TRANSACTION, /* /-/command/multi-exec */
+	HTTP_BRIDGED_PATH, /* /-/command/{command}/{arguments} */
+	HTTP_BRIDGED_SUBSCRIBE, /* such a SUBSCRIBE or PSUBSCRIBE */
 	HTTP_BRIDGED_DOCUMENT, /* /{key}?path=, and PATCH /{key} */
 	HTTP_BRIDGED_INDEX, /* /-/indexes/{name} */
 	HTTP_BRIDGED_QUERY, /* POST /-/query */
@@ -45,7 +47,8 @@ struct http_target {
 	enum http_bridged_route route; /* BRIDGED */
 	/*
 	 * KEY: from 1 byte to the limit. CONSOLE: the file's name, if any.
-	 * BROWSE: the path. BRIDGED: the key, or the name of the index.
+	 * BROWSE: the path. BRIDGED: the key, the name of the index, or the
+	 * words of a command, which are still encoded.
 	 */
 	struct slice key;
 	uint8_t database; /* that the query names */
@@ -99,6 +102,10 @@ typedef bool http_parameter_take(void *context,
  */
 bool http_query_take(struct slice query, struct buffer *scratch,
     http_parameter_take *take, void *context, struct http_problem *problem);
+
+/* Appends a decoded segment of a path. Returns false for a bad escape. */
+bool http_target_decode_segment(
+    struct buffer *out, struct slice segment, struct http_problem *problem);
 
 /* The value of the parameter `name`: true or false. */
 bool http_switch_take(struct slice value, const char *name, bool *is_on,

@@ -155,6 +155,7 @@ def operations_of(row: Row, operations: set[str]) -> set[str]:
     words = row.request.split()
     if row.interface == "http":
         path = re.sub(r"(?<=^/-/indexes/).*", "{name}", words[1].split("?")[0])
+        path = re.sub(r"(?<=^/-/command/).*/.*", "{words}", path)
         return {words[0] + " " + re.sub(r"\{(new|out)\}", "{key}", path)}
     return {" ".join(words[:2]) if " ".join(words[:2]) in operations
             else words[0]}
