@@ -10,6 +10,7 @@
 #include "frontend/http/http_browse.h"
 #include "frontend/http/http_call.h"
 #include "frontend/http/message/http_credentials.h"
+#include "frontend/http/message/http_path.h"
 #include "frontend/http/writes/http_edit.h"
 #include "frontend/http/reads/http_list.h"
 #include "frontend/http/writes/http_sweep.h"
@@ -121,8 +122,7 @@ ask_for_login(const struct identity *identity, const struct http_request *http,
 	enum answer answer = ask_for_name(problem, why);
 
 	/* fetch() drops Authorization when a redirect leads to another node. */
-	if (identity->front->is_sharded &&
-	    http_target_is_command(http->target) &&
+	if (identity->front->is_sharded && http_path_is_command(http->target) &&
 	    http->fields[HTTP_FIELD_AUTHORIZATION].size == 0)
 		http_problem_add(problem,
 		    "; a client that drops its token in a redirect, as "

@@ -18,6 +18,7 @@
 #include "frontend/http/writes/http_staged.h"
 #include "frontend/http/writes/http_sweep.h"
 #include "frontend/http/http_trace.h"
+#include "frontend/http/message/http_path.h"
 #include "frontend/http/reads/http_watch.h"
 #include "frontend/http/openapi.h"
 #include "frontend/write_client/write_client.h"
@@ -36,7 +37,7 @@ reply_problem(struct http_call *call, struct request *request)
 	unsigned status = call->problem.status;
 	bool is_too_large = status == 413 || status == 414 || status == 431;
 
-	call->reply.names_error = http_target_is_command(call->http->target);
+	call->reply.names_error = http_path_is_command(call->http->target);
 	/* An absent key and a condition that is not met are no errors. */
 	if (status != 404 && status != 412)
 		request_set_error(request,

@@ -5,6 +5,7 @@ $(call library,frontend/http,\
     message/http_consistency.c message/http_credentials.c message/http_date.c \
     message/http_hosts.c message/http_page.c message/http_problem.c \
     message/http_redirect.c message/http_reply.c message/http_request.c \
+    message/http_path.c \
     message/http_route_table.c message/http_target.c message/http_ttl.c \
     reads/http_elements.c reads/http_groups.c reads/http_list.c \
     reads/http_search.c reads/http_shards.c reads/http_sizes.c \

@@ -14,6 +14,7 @@
 #include "frontend/http/bridge/reply_scanner.h"
 #include "common/protocols/resp/reply_json.h"
 #include "common/protocols/resp/resp_writer.h"
+#include "frontend/http/message/http_path.h"
 #include "frontend/write_client/write_client.h"
 
 /* The size of each buffer that a session keeps between its requests. */
@@ -270,7 +271,7 @@ bridged_check(struct bridged_call *bridged, struct slice replies,
 		    problem, slice_of_string(RESP_ERROR_CROSS_SLOT), STATUS_OK);
 	} else {
 		redirect->target =
-		    http_target_origin_form(buffer_slice(&bridged->target));
+		    http_path_origin_form(buffer_slice(&bridged->target));
 		http_redirect_to_slot(session, slot, redirect, problem);
 		if (problem->redirect != NULL && bridged->declines_redirects)
 			problem->status = 421;
@@ -384,7 +385,7 @@ bridged_call_reply(struct bridged_call *bridged,
 
 	reply->is_head = bridged->verb == HTTP_VERB_HEAD;
 	reply->names_error =
-	    http_target_is_command(buffer_slice(&bridged->target));
+	    http_path_is_command(buffer_slice(&bridged->target));
 	/* A worker that exits gives up on its pending requests. */
 	bridge_cancel(bridged->tools->bridge, &bridged->exchange);
 	if (result->outcome == WRITE_EVALUATED)

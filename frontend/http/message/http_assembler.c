@@ -20,7 +20,7 @@
 #include "common/net/spool_file.h"
 #include "frontend/http/message/http_chunks.h"
 #include "frontend/http/message/http_hosts.h"
-#include "frontend/http/message/http_target.h"
+#include "frontend/http/message/http_path.h"
 
 /* Memory for pieces that is kept from one request to the next. */
 #define KEPT_BYTES_MAX 4096u
@@ -524,7 +524,7 @@ body_limit_set(struct http_assembler *assembler)
 		break;
 	case HTTP_VERB_POST:
 		/* Upstash's client joins parallel calls into one request. */
-		*max = http_target_is_command(assembler->request.target)
+		*max = http_path_is_command(assembler->request.target)
 		    ? memory_budget(
 			  BUDGET_COMMAND_BODY, limits->batch_bytes_max)
 		    : u64_min(limits->batch_bytes_max, HTTP_POST_BYTES_MAX);

@@ -4,10 +4,10 @@
 
 #include "frontend/core/session/session.h"
 #include "frontend/core/worker/front_shard.h"
+#include "frontend/http/message/http_path.h"
 #include "frontend/http/message/http_problem.h"
 #include "frontend/http/message/http_reply.h"
 #include "frontend/http/message/http_request.h"
-#include "frontend/http/message/http_target.h"
 
 const char *
 http_redirect_scheme(const struct session *session)
@@ -50,7 +50,7 @@ http_redirect_set(struct session *session, const struct http_request *request,
     const char *message, struct http_redirect *redirect,
     struct http_problem *problem)
 {
-	redirect->target = http_target_origin_form(request->target);
+	redirect->target = http_path_origin_form(request->target);
 	http_redirect_to_slot(
 	    session, slot_parse_moved(message), redirect, problem);
 	if (request->verb == HTTP_VERB_PUT || request->verb == HTTP_VERB_DELETE)
@@ -65,7 +65,7 @@ http_redirect_write(struct session *session, struct slice target,
     const char *message, const struct http_reply *reply)
 {
 	struct http_redirect redirect = {
-	    .target = http_target_origin_form(target)};
+	    .target = http_path_origin_form(target)};
 	struct http_problem problem;
 
 	http_redirect_to_slot(

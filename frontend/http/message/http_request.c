@@ -4,7 +4,7 @@
 
 #include "common/base/text.h"
 #include "common/base/word.h"
-#include "frontend/http/message/http_target.h"
+#include "frontend/http/message/http_path.h"
 
 #define RAW_TYPE "application/octet-stream"
 #define JSON_TYPE "application/json"
@@ -26,7 +26,7 @@ http_request_is_raw(const struct http_request *request)
 	struct slice type = request->fields[HTTP_FIELD_CONTENT_TYPE];
 
 	return slice_is_word(take_until(&type, ';'), RAW_TYPE) ||
-	    http_target_is_raw(request->target);
+	    http_path_is_raw(request->target);
 }
 
 bool

@@ -1,6 +1,5 @@
 #include "frontend/http/message/http_target.h"
 
-#include <strings.h>
 #include <sys/types.h>
 
 #include "common/base/text.h"
@@ -8,10 +7,10 @@
 #include "common/codec/decimal.h"
 #include "common/engine/shard/slot.h"
 #include "frontend/http/message/http_page.h"
+#include "frontend/http/message/http_path.h"
 
 #define CONSOLE_FILES "-/console/"
 #define COMMANDS "-/command/"
-#define RAW_VALUES "-/raw/"
 
 /* Writes at most text.size bytes to `to`; -1 at a '%' that is no escape. */
 static ssize_t
@@ -39,23 +38,6 @@ decode(uint8_t *to, struct slice text, bool plus_is_blank)
 	return to - start;
 }
 
-struct slice
-http_target_origin_form(struct slice target)
-{
-	static const char scheme[] = "http://";
-	const uint8_t *slash;
-
-	if (target.size < sizeof(scheme) - 1 || target.data[0] == '/' ||
-	    strncasecmp(
-		(const char *)target.data, scheme, sizeof(scheme) - 1) != 0)
-		return target;
-	target = text_behind(target, sizeof(scheme) - 1);
-	slash = target.size == 0 ? NULL : memchr(target.data, '/', target.size);
-	if (slash == NULL)
-		return slice_of("/", 1);
-	return text_behind(target, (size_t)(slash - target.data));
-}
-
 /* True if there are bytes that may not stand in a target. */
 static bool
 is_unclean(struct slice target)
@@ -71,20 +53,6 @@ static bool
 is_console_file(struct slice path)
 {
 	return text_take(&path, CONSOLE_FILES) && path.size > 0;
-}
-
-bool
-http_target_is_command(struct slice target)
-{
-	return slice_starts_with(
-	    http_target_origin_form(target), slice_of_string("/-/command"));
-}
-
-bool
-http_target_is_raw(struct slice target)
-{
-	return slice_starts_with(
-	    http_target_origin_form(target), slice_of_string("/" RAW_VALUES));
 }
 
 static bool
@@ -192,13 +160,13 @@ resource_find(struct slice path, size_t key_bytes_max, struct http_target *out,
 				out->resource = others[i].resource;
 				return true;
 			}
-		if (!text_take(&path, out->is_raw ? RAW_VALUES : "-/kv/"))
+		if (!text_take(&path, out->is_raw ? HTTP_PATH_RAW : "-/kv/"))
 			return find_other(path, out, problem);
 	}
 	if (path.size == 0)
 		return http_problem_set_field(problem, 400, "key",
 		    "the key is empty: it follows the slash, as in /%smykey",
-		    out->is_raw ? RAW_VALUES : "-/kv/");
+		    out->is_raw ? HTTP_PATH_RAW : "-/kv/");
 	if (path.size > key_bytes_max)
 		return http_problem_set_limit(
 		    problem, 414, "key", "the key", key_bytes_max);
@@ -226,7 +194,7 @@ http_target_parse(struct slice target, size_t key_bytes_max,
     struct buffer *scratch, struct http_target *out,
     struct http_problem *problem)
 {
-	struct slice path = http_target_origin_form(target);
+	struct slice path = http_path_origin_form(target);
 
 	if (path.size == 0 || path.data[0] != '/' || is_unclean(path))
 		return http_problem_set_field(problem, 400, "target",
@@ -237,8 +205,8 @@ http_target_parse(struct slice target, size_t key_bytes_max,
 	out->field = SLICE_EMPTY;
 	out->query = text_behind(path, 1);
 	(void)text_cut(&out->query, '?', &path);
-	/* Before decoding, like the limit of the body (http_target_is_raw()). */
-	out->is_raw = slice_starts_with(path, slice_of_string(RAW_VALUES));
+	/* Before decoding, to agree with http_path_is_raw(). */
+	out->is_raw = slice_starts_with(path, slice_of_string(HTTP_PATH_RAW));
 	if (UNLIKELY(find_path_command(path, out)))
 		return true;
 	if (path.size > 0 && memchr(path.data, '%', path.size) != NULL) {

@@ -65,15 +65,6 @@ struct http_parameter {
 	struct slice value;
 };
 
-/* Cuts off the scheme and host of a target as proxies get it. */
-struct slice http_target_origin_form(struct slice target);
-
-/* Returns true if the target is /-/command, or is below it. */
-bool http_target_is_command(struct slice target);
-
-/* Returns true if the target is below /-/raw/. */
-bool http_target_is_raw(struct slice target);
-
 /* False, and the problem is set, if the target names nothing. */
 bool http_target_parse(struct slice target, size_t key_bytes_max,
     struct buffer *scratch, struct http_target *out,

@@ -5,6 +5,7 @@
 #include "common/base/text.h"
 #include "common/codec/encoding.h"
 #include "common/codec/json_text.h"
+#include "frontend/http/message/http_path.h"
 #include "frontend/http/writes/http_json.h"
 #include "frontend/http/message/http_target.h"
 #include "frontend/http/message/http_ttl.h"
@@ -170,7 +171,7 @@ http_put_parse(const struct http_request *request, struct slice query,
 	if (http_request_is_raw(request)) {
 		command->value = request->body;
 		out->is_doubtful = is_document(request->body) &&
-		    !http_target_is_raw(request->target);
+		    !http_path_is_raw(request->target);
 	} else if (!parse_json(request->body, arena, out, &ttl_ms, problem)) {
 		return false;
 	}
