@@ -130,8 +130,8 @@ ipc_client_is_ready(const struct ipc_client *client)
 }
 
 static void
-request_send(
-    struct ipc_client *client, enum ipc_type type, struct slice payload)
+request_send(struct ipc_client *client, enum ipc_type type,
+    struct slice payload, bool is_lent)
 {
 	uint8_t header[IPC_HEADER_BYTES];
 
@@ -139,8 +139,8 @@ request_send(
 	client->type = type;
 	client->number = (client->number + 1) & SP_NUMBER_MAX;
 	ipc_header_encode(header, type, STATUS_OK, payload.size);
-	sp_connection_send(client->connection, client->number,
-	    slice_of(header, sizeof(header)), payload);
+	(is_lent ? sp_connection_lend : sp_connection_send)(client->connection,
+	    client->number, slice_of(header, sizeof(header)), payload);
 }
 
 void
@@ -149,7 +149,16 @@ ipc_client_send(
 {
 	CHECK(type != IPC_HELLO);
 	client_move(client, CLIENT_BUSY);
-	request_send(client, type, payload);
+	request_send(client, type, payload, false);
+}
+
+void
+ipc_client_lend(
+    struct ipc_client *client, enum ipc_type type, struct slice payload)
+{
+	CHECK(type != IPC_HELLO);
+	client_move(client, CLIENT_BUSY);
+	request_send(client, type, payload, true);
 }
 
 static void
@@ -192,7 +201,8 @@ on_open(void *context)
 	struct ipc_client *client = context;
 
 	client_move(client, CLIENT_GREETING);
-	request_send(client, IPC_HELLO, slice_of_string(KVSTORE_VERSION));
+	request_send(
+	    client, IPC_HELLO, slice_of_string(KVSTORE_VERSION), false);
 }
 
 static void

@@ -56,6 +56,13 @@ bool ipc_client_is_ready(const struct ipc_client *client);
 void ipc_client_send(
     struct ipc_client *client, enum ipc_type type, struct slice payload);
 
+/*
+ * The same without a copy of the payload, which must stay unchanged until
+ * on_reply, on_lost or ipc_client_close().
+ */
+void ipc_client_lend(
+    struct ipc_client *client, enum ipc_type type, struct slice payload);
+
 /* Whatever is in flight. No callback comes afterwards. NULL is allowed. */
 void ipc_client_close(struct ipc_client *client);
 

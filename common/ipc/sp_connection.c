@@ -46,6 +46,7 @@ struct sp_connection {
 	bool is_closed;
 	struct buffer input;
 	struct buffer output; /* what the kernel did not take at once */
+	struct slice lent; /* unsent bytes after those, which are borrowed */
 };
 
 static void on_ready(void *context, unsigned ready);
@@ -81,6 +82,13 @@ sp_connection_create(
 	return connection;
 }
 
+static bool
+has_unsent(const struct sp_connection *connection)
+{
+	return buffer_size(&connection->output) > 0 ||
+	    connection->lent.size > 0;
+}
+
 /*
  * Stop reading from a peer that does not read its replies. Otherwise its output
  * buffer would grow for as long as it sends requests.
@@ -88,7 +96,7 @@ sp_connection_create(
 static bool
 may_take(const struct sp_connection *connection)
 {
-	return !connection->is_paused && buffer_size(&connection->output) == 0;
+	return !connection->is_paused && !has_unsent(connection);
 }
 
 static void
@@ -96,7 +104,7 @@ interest_update(struct sp_connection *connection)
 {
 	unsigned interest = may_take(connection) ? LOOP_READ : 0;
 
-	if (buffer_size(&connection->output) > 0)
+	if (has_unsent(connection))
 		interest |= LOOP_WRITE;
 	loop_watch_set(connection->watch, interest);
 }
@@ -108,6 +116,7 @@ lose(struct sp_connection *connection, const char *reason)
 		return;
 	connection->state = CONNECTION_LOST;
 	connection->reason = reason;
+	connection->lent = SLICE_EMPTY;
 	loop_watch_close(connection->watch);
 	connection->watch = NULL;
 	close(connection->fd);
@@ -247,16 +256,22 @@ static void
 send_output(struct sp_connection *connection)
 {
 	struct buffer *output = &connection->output;
-	ssize_t sent = send(connection->fd, output->data + output->start,
-	    buffer_size(output), MSG_NOSIGNAL);
+	bool is_lent = buffer_size(output) == 0;
+	struct slice bytes = is_lent ? connection->lent : buffer_slice(output);
+	ssize_t sent =
+	    send(connection->fd, bytes.data, bytes.size, MSG_NOSIGNAL);
 
 	if (sent < 0) {
 		if (errno != EAGAIN && errno != EINTR)
 			lose(connection, "the connection was lost");
 		return;
 	}
-	buffer_consume(output, (size_t)sent);
-	if (buffer_size(output) > 0)
+	if (is_lent)
+		connection->lent =
+		    slice_of(bytes.data + sent, bytes.size - (size_t)sent);
+	else
+		buffer_consume(output, (size_t)sent);
+	if (has_unsent(connection))
 		return;
 	buffer_deinit(output);
 	interest_update(connection);
@@ -290,7 +305,16 @@ task_run(void *context)
 	(void)inside_end(connection);
 }
 
-/* Buffers the parts' data after the first `sent` bytes. */
+/* Copies the bytes that were borrowed. */
+static void
+end_loan(struct sp_connection *connection)
+{
+	if (connection->lent.size > 0)
+		buffer_append_slice(&connection->output, connection->lent);
+	connection->lent = SLICE_EMPTY;
+}
+
+/* Keeps the parts' data after the first `sent` bytes, and borrows the last. */
 static void
 keep_unsent(
     struct sp_connection *connection, const struct iovec parts[3], size_t sent)
@@ -300,9 +324,10 @@ keep_unsent(
 		    sent < parts[i].iov_len ? sent : parts[i].iov_len;
 
 		sent -= skipped;
-		buffer_append(&connection->output,
-		    (const uint8_t *)parts[i].iov_base + skipped,
-		    parts[i].iov_len - skipped);
+		end_loan(connection);
+		connection->lent =
+		    slice_of((const uint8_t *)parts[i].iov_base + skipped,
+			parts[i].iov_len - skipped);
 	}
 	interest_update(connection);
 }
@@ -339,7 +364,7 @@ frame_send(const struct sp_connection *connection, struct frame *frame)
 }
 
 void
-sp_connection_send(struct sp_connection *connection, uint32_t number,
+sp_connection_lend(struct sp_connection *connection, uint32_t number,
     struct slice head, struct slice rest)
 {
 	struct frame frame;
@@ -348,7 +373,7 @@ sp_connection_send(struct sp_connection *connection, uint32_t number,
 	if (connection->state == CONNECTION_LOST)
 		return;
 	frame_init(&frame, number, head, rest);
-	if (buffer_size(&connection->output) == 0)
+	if (!has_unsent(connection))
 		sent = frame_send(connection, &frame);
 	if (sent < 0 && errno != EAGAIN && errno != EINTR) {
 		lose(connection, "the connection was lost");
@@ -361,6 +386,14 @@ sp_connection_send(struct sp_connection *connection, uint32_t number,
 }
 
 void
+sp_connection_send(struct sp_connection *connection, uint32_t number,
+    struct slice head, struct slice rest)
+{
+	sp_connection_lend(connection, number, head, rest);
+	end_loan(connection);
+}
+
+void
 sp_connection_send_at_once(struct sp_connection *connection, uint32_t number,
     struct slice head, struct slice rest)
 {
@@ -370,7 +403,7 @@ sp_connection_send_at_once(struct sp_connection *connection, uint32_t number,
 		return;
 	frame_init(&frame, number, head, rest);
 	/* Interrupted code may be in malloc: let the loop clean up. */
-	if (buffer_size(&connection->output) > 0 ||
+	if (has_unsent(connection) ||
 	    frame_send(connection, &frame) != (ssize_t)frame.size)
 		(void)shutdown(connection->fd, SHUT_RDWR);
 }

@@ -56,8 +56,15 @@ void sp_connection_send(struct sp_connection *connection, uint32_t number,
     struct slice head, struct slice rest);
 
 /*
- * The same for a signal handler, and for a few bytes: a peer that has not read
- * what it was sent before is hung up on.
+ * The same without a copy of `rest`, which must stay unchanged until the next
+ * message is sent or received, or the connection is lost or closed.
+ */
+void sp_connection_lend(struct sp_connection *connection, uint32_t number,
+    struct slice head, struct slice rest);
+
+/*
+ * Sends from a signal handler, and only a few bytes. Disconnects a peer that
+ * has not read what it was sent before.
  */
 void sp_connection_send_at_once(struct sp_connection *connection,
     uint32_t number, struct slice head, struct slice rest);

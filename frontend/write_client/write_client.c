@@ -459,7 +459,7 @@ batch_send(struct write_client *client, struct write_batch *batch)
 	    clock_monotonic_ns(&clock_system));
 	client_note_sent(client, batch->size_bytes, client->gather.sent_ns);
 	client_move(client, CLIENT_SENDING);
-	ipc_client_send(client->ipc, IPC_WRITE,
+	ipc_client_lend(client->ipc, IPC_WRITE,
 	    batch_builder_finish(
 		batch->refusal != NULL ? &batch->screened : &batch->builder,
 		&origin, batch->stamp));

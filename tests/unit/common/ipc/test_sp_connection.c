@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "common/base/rng.h"
 #include "common/ipc/sp_connection.h"
 #include "common/loop/loop.h"
 #include "tests/support/suite.h"
@@ -216,6 +217,49 @@ large_message_is_sent_whole_to_a_slow_reader(void)
 	fixture_deinit(&fixture);
 }
 
+/* The bytes may change once the next message is sent. */
+static void
+lent_messages_arrive_whole_and_in_order(void)
+{
+	static uint8_t bodies[2][LARGE_BYTES];
+	struct rng rng = rng_seeded(1);
+	struct fixture fixture;
+	struct buffer expected = {0};
+	struct buffer got = {0};
+
+	fixture_init(&fixture);
+	put(&fixture, greeting, sizeof(greeting));
+	for (size_t i = 0; i < 2; i++) {
+		for (size_t k = 0; k < LARGE_BYTES; k++)
+			bodies[i][k] = (uint8_t)rng_next(&rng);
+		buffer_append(&expected, bodies[i], LARGE_BYTES);
+		sp_connection_lend(fixture.connection, 7, SLICE_EMPTY,
+		    slice_of(bodies[i], LARGE_BYTES));
+	}
+	memset(bodies[0], 0, LARGE_BYTES);
+	for (int i = 0; i < 1000; i++) {
+		ssize_t more =
+		    recv(fixture.fd, buffer_reserve(&got, 50000), 50000, 0);
+
+		if (more > 0)
+			buffer_commit(&got, (size_t)more);
+		turn(&fixture);
+	}
+	CU_ASSERT_EQUAL_FATAL(buffer_size(&got),
+	    sizeof(greeting) + 2 * (size_t)(HEADER_BYTES + LARGE_BYTES));
+	buffer_consume(&got, sizeof(greeting));
+	for (size_t i = 0; i < 2; i++) {
+		CU_ASSERT_EQUAL(
+		    memcmp(buffer_slice(&got).data + HEADER_BYTES,
+			expected.data + i * LARGE_BYTES, LARGE_BYTES),
+		    0);
+		buffer_consume(&got, HEADER_BYTES + LARGE_BYTES);
+	}
+	buffer_deinit(&expected);
+	buffer_deinit(&got);
+	fixture_deinit(&fixture);
+}
+
 static void
 few_bytes_are_sent_at_once(void)
 {
@@ -328,6 +372,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(messages_come_whole_wherever_they_are_cut),
 	    SUITE_CASE(pause_holds_back_what_was_read),
 	    SUITE_CASE(large_message_is_sent_whole_to_a_slow_reader),
+	    SUITE_CASE(lent_messages_arrive_whole_and_in_order),
 	    SUITE_CASE(few_bytes_are_sent_at_once),
 	    SUITE_CASE(peer_that_cannot_be_told_at_once_is_lost),
 	    SUITE_CASE(nonsense_ends_the_connection),
