@@ -344,8 +344,9 @@ journal_append(struct journal *journal, uint64_t first_sequence, uint64_t count,
 		return err->code;
 	journal->last_position =
 	    journal_writer_position(&journal->writer, payload.size);
-	journal_writer_append(&journal->writer, first_sequence, count, payload,
-	    journal->writer.durable);
+	if (journal_writer_append(&journal->writer, first_sequence, count,
+		payload, journal->writer.durable, err) != STATUS_OK)
+		return poison(journal, err);
 	journal->last_sequence = first_sequence + count - 1;
 	return STATUS_OK;
 }

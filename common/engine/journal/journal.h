@@ -85,8 +85,9 @@ void journal_close(struct journal *journal);
 
 /*
  * Gathers a record of `count` > 0 sequences; first_sequence is
- * journal_last_sequence() + 1. Writes only where a segment is full; NO_SPACE
- * where the next one cannot be had: the record is not in it, the rest goes on.
+ * journal_last_sequence() + 1. Writes only if a segment is full, or the payload
+ * is large. NO_SPACE if there is no room for the next segment: the record is
+ * then not appended, and the journal stays usable.
  */
 enum status journal_append(struct journal *journal, uint64_t first_sequence,
     uint64_t count, struct slice payload, struct error *err) MUST_CHECK;

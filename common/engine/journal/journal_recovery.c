@@ -148,8 +148,10 @@ keep(struct recovery *recovery, const struct journal_found *found,
 		    "the segment is longer than its header declares", err);
 	recovery->report->position =
 	    journal_writer_position(tail, found->payload.size);
-	journal_writer_append(tail, found->record.first_sequence,
-	    found->record.count, found->payload, tail->end);
+	if (journal_writer_append(tail, found->record.first_sequence,
+		found->record.count, found->payload, tail->end,
+		err) != STATUS_OK)
+		return err->code;
 	if (buffer_size(&tail->gather) < (size_t)1 << 20)
 		return STATUS_OK;
 	return journal_writer_flush(tail, err);

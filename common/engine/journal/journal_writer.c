@@ -5,6 +5,8 @@
 #include "common/engine/journal/journal_work.h"
 
 #define GATHER_KEEP_BYTES_MAX ((size_t)4 << 20)
+/* Copying such a payload costs more than two further writes. */
+#define DIRECT_PAYLOAD_BYTES_MIN ((size_t)128 << 10)
 #define ZEROES_BYTES ((size_t)1 << 20)
 
 /*
@@ -111,24 +113,54 @@ journal_writer_position(
 	    (uint32_t)writer->end, (uint32_t)payload_bytes};
 }
 
-void
+static void
+gather(struct journal_writer *writer, struct slice bytes)
+{
+	buffer_append_slice(&writer->gather, bytes);
+	writer->end += bytes.size;
+}
+
+/* Writes the payload up to its last page boundary, and gathers the rest. */
+static enum status
+write_directly(
+    struct journal_writer *writer, struct slice payload, struct error *err)
+{
+	size_t head = JOURNAL_PAGE_BYTES - writer->end % JOURNAL_PAGE_BYTES;
+	size_t tail = (payload.size - head) % JOURNAL_PAGE_BYTES;
+	struct slice pages =
+	    slice_of(payload.data + head, payload.size - head - tail);
+
+	gather(writer, slice_of(payload.data, head));
+	if (journal_writer_flush(writer, err) != STATUS_OK ||
+	    file_write_at(writer->file, writer->end, pages, err) != STATUS_OK)
+		return err->code;
+	writer->end += pages.size;
+	gather(writer, slice_of(pages.data + pages.size, tail));
+	return STATUS_OK;
+}
+
+enum status
 journal_writer_append(struct journal_writer *writer, uint64_t first_sequence,
-    uint64_t count, struct slice payload, uint64_t durable_bytes)
+    uint64_t count, struct slice payload, uint64_t durable_bytes,
+    struct error *err)
 {
 	struct journal_record_header record = {
 	    .count = count,
 	    .first_sequence = first_sequence,
 	    .durable_bytes = (uint32_t)durable_bytes,
 	};
-	uint8_t *bytes = buffer_reserve(
-	    &writer->gather, JOURNAL_RECORD_HEADER_BYTES_MAX + payload.size);
+	uint8_t *bytes =
+	    buffer_reserve(&writer->gather, JOURNAL_RECORD_HEADER_BYTES_MAX);
 	size_t size = journal_record_header_encode(
 	    bytes, &record, payload, &writer->base, writer->end);
 
 	CHECK(size + payload.size <= journal_writer_room(writer));
-	memcpy(bytes + size, payload.data, payload.size);
-	buffer_commit(&writer->gather, size + payload.size);
-	writer->end += size + payload.size;
+	buffer_commit(&writer->gather, size);
+	writer->end += size;
+	if (payload.size >= DIRECT_PAYLOAD_BYTES_MIN && writer->mapping == NULL)
+		return write_directly(writer, payload, err);
+	gather(writer, payload);
+	return STATUS_OK;
 }
 
 /* Fills up what is gathered with zeroes to the end of its last page. */

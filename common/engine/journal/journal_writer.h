@@ -64,11 +64,12 @@ struct journal_position journal_writer_position(
 
 /*
  * Gathers a record that has room; it says that `durable_bytes` of the segment
- * were on disk before it was written.
+ * were on disk before it was written. Most of a large payload is written at
+ * once, which can fail as a flush does.
  */
-void
-journal_writer_append(struct journal_writer *writer, uint64_t first_sequence,
-    uint64_t count, struct slice payload, uint64_t durable_bytes);
+enum status journal_writer_append(struct journal_writer *writer,
+    uint64_t first_sequence, uint64_t count, struct slice payload,
+    uint64_t durable_bytes, struct error *err) MUST_CHECK;
 
 /* Writes what is gathered. */
 enum status journal_writer_flush(

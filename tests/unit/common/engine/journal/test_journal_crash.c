@@ -245,6 +245,61 @@ power_cut_without_syncs_leaves_a_prefix(void)
 	crash_deinit(&crash);
 }
 
+/* Most of these records are written without being gathered. */
+static void
+use_large_records(struct journal_fixture *fixture)
+{
+	fixture->payload_bytes_max = 400000;
+	fixture->options.segment_bytes = 2U << 20U;
+}
+
+static void
+check_large_records(struct crash *crash, uint64_t calls)
+{
+	const char *folder =
+	    cut(crash, crash->fault, calls, suite_seed() + calls);
+	struct journal_fixture f;
+
+	journal_fixture_init(&f, file_system_real(), folder);
+	use_large_records(&f);
+	ASSERT_OK(journal_fixture_open(&f, 0), &f.err);
+	CU_ASSERT_TRUE(f.next > mark_at(crash, calls)->durable);
+	journal_fixture_close(&f);
+	remove_folder(folder);
+}
+
+static void
+torn_large_records_lose_nothing_that_was_synced(void)
+{
+	bool has_failed = true;
+
+	for (uint64_t failing = 0; has_failed; failing++) {
+		struct crash crash;
+		enum status status;
+		uint64_t calls;
+
+		crash_init(&crash, true);
+		use_large_records(&crash.f);
+		ASSERT_OK(open_and_note(&crash), &crash.f.err);
+		ASSERT_OK(commit_some(&crash, 1, true), &crash.f.err);
+		fault_file_system_fail(crash.fault,
+		    fault_file_system_calls(crash.fault) + failing,
+		    FAULT_ERROR_AFTER_HALF, EIO);
+		status = commit_some(&crash, 2, true);
+		if (status == STATUS_OK)
+			status = commit_some(&crash, 2, true);
+		has_failed = fault_file_system_struck(crash.fault);
+		fault_file_system_heal(crash.fault);
+		if (status != STATUS_OK)
+			CU_ASSERT_EQUAL(
+			    journal_fixture_append(&crash.f), status);
+		calls = fault_file_system_calls(crash.fault);
+		for (uint64_t i = has_failed ? calls : 0; i <= calls; i++)
+			check_large_records(&crash, i);
+		crash_deinit(&crash);
+	}
+}
+
 /* Recovers `folder` on a disk that loses power at every call of that. */
 static void
 cut_recovery(
@@ -696,6 +751,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(power_cut_at_every_call_leaves_what_was_synced),
 	    SUITE_CASE(power_cut_without_syncs_leaves_a_prefix),
 	    SUITE_CASE(power_cut_with_segments_begun_ahead_leaves_a_prefix),
+	    SUITE_CASE(torn_large_records_lose_nothing_that_was_synced),
 	    SUITE_CASE(power_cut_during_recovery_loses_nothing_more),
 	    SUITE_CASE(every_call_failing_is_an_error_that_loses_nothing),
 	    SUITE_CASE(every_write_torn_by_an_error_loses_nothing),
