@@ -29,7 +29,7 @@ ELEMENT_OVERHEAD = {"hash": 2, "set": 1, "list": 1, "zset": 9, "stream": 19}
 # `large` is inline until a command edits it. A HyperLogLog is sparse up to
 # `over`, and dense above it.
 CHUNKED_SIZES = ("over", "huge")
-STRING_BYTES = {"full": 16384, "over": 16385, "large": 20000, "huge": 300000}
+STRING_BYTES = {"full": 5120, "over": 16385, "large": 20000, "huge": 300000}
 HLL_COUNTS = {"inline": 5, "full": 500, "over": 1000, "large": 5000,
               "huge": 20000}
 # A document of the size `over` is detached. A script worker reads a `huge` one.

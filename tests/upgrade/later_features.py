@@ -12,7 +12,7 @@ from support.clients.resp_client import RespClient
 from support.nodes.kvctl import kvctl
 from support.nodes.node import PATIENCE
 from support.values.caches import OOM, reply, run_all, transact
-from support.values.long_strings import INLINE_MAX
+from support.values.long_strings import INLINE_MAX_BEFORE_APPLY_V5
 
 # AllTypes and the clients of upgrade_case.py use the databases 0, 1 and 3.
 DATABASE = 5
@@ -92,7 +92,7 @@ class LaterFeatures:
 
     def change_text(self, client):
         for _ in range(40):
-            more = self.random.randbytes(INLINE_MAX // 10)
+            more = self.random.randbytes(INLINE_MAX_BEFORE_APPLY_V5 // 10)
             self.text += more
             start = self.random.randrange(len(self.text) - 4)
             self.text[start:start + 4] = b"edit"

@@ -25,7 +25,7 @@
 
 /* These three are part of the format. */
 #define STRING_CHUNK_BYTES 2048u
-/* An edit that leaves a longer string stores it in chunks. */
+/* An edit that leaves a longer string stores it in chunks; APPLY_V5 sooner. */
 #define STRING_INLINE_BYTES_MAX 16384u
 #define CHUNKED_STRING_BYTES_MAX (8192u * STRING_CHUNK_BYTES)
 

@@ -1,7 +1,8 @@
 """Strings that are stored in chunks, and random commands on them."""
 
 CHUNK = 2048
-INLINE_MAX = 16384
+INLINE_MAX = 5120
+INLINE_MAX_BEFORE_APPLY_V5 = 16384
 KEYS = ("a", "b", "c")
 
 

@@ -253,7 +253,7 @@ rewrite(const struct step *step, uint64_t deadline_ms)
 
 	if (result != GROUP_APPLIED)
 		return result;
-	if (UNLIKELY(value.size > RENEWED_STRING_BYTES_MAX) &&
+	if (UNLIKELY(value.size > SHORT_STRING_BYTES_MAX) &&
 	    chunked_value_must_detach(step)) {
 		chunked_value_detach(step, deadline_ms);
 		return GROUP_APPLIED;
@@ -481,7 +481,7 @@ evaluate_edit(struct step *step, enum group_result *result, struct error *err)
 
 	if (command_edits_bytes(command) &&
 	    (!is_inline ||
-		(size > STRING_INLINE_BYTES_MAX &&
+		(size > chunked_value_inline_bytes_max(step->evaluation) &&
 		    step->evaluation->chunks_strings)))
 		return chunked_value_edit(step, result, err);
 	/* A chunked string is longer than any number. */

@@ -19,8 +19,8 @@
 
 _Static_assert(CHUNKED_STRING_BYTES_MAX == VALUE_BYTES_MAX,
     "a string of any length can be chunked");
-_Static_assert(RENEWED_STRING_BYTES_MAX >= EXTENDED_TEXT_BYTES_MAX,
-    "INCRBYFLOAT takes no detached string for a number");
+_Static_assert(SHORT_STRING_BYTES_MAX >= EXTENDED_TEXT_BYTES_MAX,
+    "INCRBYFLOAT takes no chunked string for a number");
 
 /*
  * A first deadline or a RENAME often comes only once for each SET, so it
@@ -115,9 +115,8 @@ rewritten_bytes_max(const struct step *step)
 {
 	if (step->command.op == COMMAND_COPY || step->entry.deadline_ms == 0)
 		return FIRST_REWRITE_BYTES_MAX;
-	return step->evaluation->is_apply_v5 &&
-		value_type_is_inline_string(step->entry.type)
-	    ? RENEWED_STRING_BYTES_MAX
+	return value_type_is_inline_string(step->entry.type)
+	    ? chunked_value_inline_bytes_max(step->evaluation)
 	    : STRING_INLINE_BYTES_MAX;
 }
 

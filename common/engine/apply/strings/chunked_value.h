@@ -9,6 +9,7 @@
 #define COMMON_ENGINE_APPLY_STRINGS_CHUNKED_VALUE_H
 
 #include "common/engine/apply/evaluate_private.h"
+#include "common/engine/types/chunked_string.h"
 
 /*
  * Applies an OVERWRITE or BITS to a string that is chunked, inline or absent. A
@@ -18,10 +19,18 @@ enum status chunked_value_edit(
     struct step *step, enum group_result *result, struct error *err) MUST_CHECK;
 
 /*
- * With APPLY_V5, the renewal of a deadline detaches a longer string. No shorter
- * value is ever detached. Part of the format.
+ * With APPLY_V5, an edit stores a longer string in chunks, and the renewal of a
+ * deadline detaches it. A shorter value is always inline. Part of the format.
  */
-#define RENEWED_STRING_BYTES_MAX 5120u
+#define SHORT_STRING_BYTES_MAX 5120u
+
+/* Returns the size up to which an edit or a renewal rewrites a string. */
+static inline size_t
+chunked_value_inline_bytes_max(const struct evaluation *evaluation)
+{
+	return evaluation->is_apply_v5 ? SHORT_STRING_BYTES_MAX
+				       : STRING_INLINE_BYTES_MAX;
+}
 
 /*
  * Returns true if an EXPIRE, PERSIST or COPY is to detach the value in

@@ -121,6 +121,25 @@ only_a_change_over_the_limit_with_the_feature_makes_chunks(void)
 }
 
 static void
+a_shorter_string_gets_chunks_only_with_apply_v5(void)
+{
+	const uint64_t last_bit = UINT64_C(5120) * 8 - 1;
+
+	for (unsigned has_feature = 0; has_feature < 2; has_feature++) {
+		start_with_chunks();
+		CU_ASSERT_EQUAL(send(has_feature ? command_enable_apply_v5()
+						 : command_enable_apply_v4()),
+		    GROUP_APPLIED);
+		set_bit(last_bit, 1);
+		CU_ASSERT_EQUAL(stored_entry().type, VALUE_STRING);
+		set_bit(last_bit + 1, 1);
+		CU_ASSERT_EQUAL(stored_entry().type,
+		    has_feature ? VALUE_CHUNKED_STRING : VALUE_STRING);
+		apply_fixture_deinit(&fixture);
+	}
+}
+
+static void
 an_edit_of_the_longest_string_touches_one_chunk(void)
 {
 	size_t get_count;
@@ -393,6 +412,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(the_stored_bytes_never_change),
 	    SUITE_CASE(
 		only_a_change_over_the_limit_with_the_feature_makes_chunks),
+	    SUITE_CASE(a_shorter_string_gets_chunks_only_with_apply_v5),
 	    SUITE_CASE(an_edit_of_the_longest_string_touches_one_chunk),
 	    SUITE_CASE(a_failed_group_leaves_the_chunks_unchanged),
 	    SUITE_CASE(the_bytes_of_a_detached_string_never_change),
