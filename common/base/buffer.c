@@ -126,17 +126,20 @@ buffer_append_prefix_end(struct buffer *buffer, struct slice prefix)
 void
 buffer_printf(struct buffer *buffer, const char *format, ...)
 {
+	size_t room = buffer->capacity - buffer->end;
 	va_list arguments;
 	va_list again;
 	int size;
 
 	va_start(arguments, format);
 	va_copy(again, arguments);
-	size = vsnprintf(NULL, 0, format, arguments);
+	size = vsnprintf(room > 0 ? (char *)buffer->data + buffer->end : NULL,
+	    room, format, arguments);
 	va_end(arguments);
 	CHECK(size >= 0);
-	vsnprintf((char *)buffer_reserve(buffer, (size_t)size + 1),
-	    (size_t)size + 1, format, again);
+	if ((size_t)size >= room)
+		vsnprintf((char *)buffer_reserve(buffer, (size_t)size + 1),
+		    (size_t)size + 1, format, again);
 	va_end(again);
 	buffer_commit(buffer, (size_t)size);
 }

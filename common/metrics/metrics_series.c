@@ -145,23 +145,27 @@ lacks(const struct metrics_map *map, enum metric_place place, unsigned index)
 	    metric_info(metric_series_at(index).metric)->place == place;
 }
 
-/* The series with this id; METRIC_SERIES_COUNT: it is not known here. */
+/*
+ * Returns the series with this id, or METRIC_SERIES_COUNT if there is none. The
+ * search begins at `first`, because files mostly have the series in order.
+ */
 static unsigned
-series_find(uint64_t id)
+series_find(uint64_t id, unsigned first)
 {
 	static _Atomic uint64_t ids[METRIC_SERIES_COUNT];
-	unsigned i = 0;
 
-	for (; i < METRIC_SERIES_COUNT; i++) {
+	for (unsigned tried = 0; tried < METRIC_SERIES_COUNT; tried++) {
+		unsigned i = (first + tried) % METRIC_SERIES_COUNT;
+
 		if (ids[i] == 0) {
 			struct metric_series series = metric_series_at(i);
 
 			ids[i] = id_of(&series);
 		}
 		if (ids[i] == id)
-			break;
+			return i;
 	}
-	return i;
+	return METRIC_SERIES_COUNT;
 }
 
 /*
@@ -174,6 +178,7 @@ find(struct metrics_map *map, enum metric_place place, uint64_t *words,
 {
 	struct file_header header;
 	size_t at = HEADER_WORDS;
+	unsigned index = 0;
 	size_t end;
 
 	if (word_count < HEADER_WORDS)
@@ -185,9 +190,9 @@ find(struct metrics_map *map, enum metric_place place, uint64_t *words,
 	if (header.word_count < word_count - HEADER_WORDS)
 		end = HEADER_WORDS + (size_t)header.word_count;
 	while (end - at >= RECORD_WORDS) {
-		unsigned index = series_find(words[at]);
 		uint64_t cell_count = words[at + 1];
 
+		index = series_find(words[at], index);
 		if (cell_count > end - at - RECORD_WORDS)
 			break;
 		at += RECORD_WORDS;

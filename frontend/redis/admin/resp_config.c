@@ -4,6 +4,7 @@
  * tuning.h, are changed in memory, on all workers, and last until a shutdown.
  * Others are entries of the store (resp_config_store.h).
  */
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -274,14 +275,18 @@ is_wanted(
 {
 	char pattern[64];
 
-	*name = slice_of_string(parameter);
 	for (uint32_t i = 2; i < call->count; i++) {
-		resp_lower(call->arguments[i], pattern, sizeof(pattern));
-		if (!glob_matches(slice_of_string(pattern), *name))
+		*name = call->arguments[i];
+		if (resp_is_word(*name, parameter))
+			return true;
+		/* Most parameters differ from a name in their first letter. */
+		if (name->size > 0 && isalpha(name->data[0]) &&
+		    tolower(name->data[0]) != parameter[0])
 			continue;
-		if (resp_is_word(call->arguments[i], parameter))
-			*name = call->arguments[i];
-		return true;
+		resp_lower(*name, pattern, sizeof(pattern));
+		*name = slice_of_string(parameter);
+		if (glob_matches(slice_of_string(pattern), *name))
+			return true;
 	}
 	return false;
 }
