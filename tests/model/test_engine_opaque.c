@@ -212,7 +212,8 @@ the_largest_values_are_listed_under_their_keys(void)
 	renew();
 	ASSERT_OK(view_reader_largest(driver.reader, &largest, &err), &err);
 	while (!is_done)
-		ASSERT_OK(view_largest_run(largest, &is_done, &err), &err);
+		ASSERT_OK(
+		    view_largest_run(largest, NULL, &is_done, &err), &err);
 	CU_ASSERT_EQUAL_FATAL(view_largest_found(largest, &found), 1);
 	CU_ASSERT_TRUE(slice_equal(found->key, KEY));
 	view_largest_close(largest);

@@ -44,6 +44,7 @@ write_found(struct resp_call *call, const struct view_largest *largest)
 enum answer
 resp_run_memory_largest(struct resp_call *call)
 {
+	struct view_reader *reader = resp_of(call)->tcp->front->reader;
 	struct tcp_task *task = call->task;
 	bool is_done = false;
 	struct error err;
@@ -52,9 +53,10 @@ resp_run_memory_largest(struct resp_call *call)
 		return resp_refuse(
 		    call, "ERR MEMORY LARGEST isn't allowed in MULTI");
 	if ((task->largest == NULL &&
-		view_reader_largest(resp_of(call)->tcp->front->reader,
-		    &task->largest, &err) != STATUS_OK) ||
-	    view_largest_run(task->largest, &is_done, &err) != STATUS_OK)
+		view_reader_largest(reader, &task->largest, &err) !=
+		    STATUS_OK) ||
+	    view_largest_run(task->largest, view_reader_misses(reader),
+		&is_done, &err) != STATUS_OK)
 		return resp_reply_failure(call, &err);
 	if (!is_done)
 		return ANSWER_AGAIN;

@@ -173,6 +173,14 @@ enum answer resp_reply_text(struct resp_call *call, struct buffer *text);
 /* Ends the call with the error for a read that failed. */
 enum answer resp_reply_failure(struct resp_call *call, const struct error *err);
 
+/* The same, but makes the call wait if the data is only not in memory. */
+static inline enum answer
+resp_wait_or_fail(struct resp_call *call, const struct error *err)
+{
+	return err->code == STATUS_COLD ? ANSWER_WAITS
+					: resp_reply_failure(call, err);
+}
+
 /*
  * Handles a failure to read the elements of the key at argument `index`: writes
  * the error, or makes resp_unread() wait for the disk. Returns false.

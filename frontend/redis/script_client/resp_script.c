@@ -50,30 +50,42 @@ resp_run_script_load(struct resp_call *call)
 	    : script_client_submit(resp_of(call), &request, NULL);
 }
 
+static enum status
+find_script(const struct tcp_store *store, struct slice digest, bool *found,
+    struct error *err)
+{
+	char name[SCRIPT_NAME_BYTES];
+	char key[SCRIPT_KEY_BYTES];
+	struct tcp_entry entry;
+
+	*found = false;
+	if (!resp_script_name(digest, name))
+		return STATUS_OK;
+	return store->ask(store->context, SYSTEM_DATABASE,
+	    resp_script_key(name, key), &entry, found, err);
+}
+
+/* It continues after a miss, so that the disk reads overlap. */
 enum answer
 resp_run_script_exists(struct resp_call *call)
 {
-	const struct tcp_store *store = call->store;
 	size_t mark = buffer_size(call->out);
+	struct error err = {0};
 
 	resp_write_array(call->out, call->count - 2);
 	for (uint32_t i = 2; i < call->count; i++) {
-		char name[SCRIPT_NAME_BYTES];
-		char key[SCRIPT_KEY_BYTES];
-		struct tcp_entry entry;
-		bool found = false;
-		struct error err;
+		bool found;
 
-		if (resp_script_name(call->arguments[i], name) &&
-		    store->get(store->context, SYSTEM_DATABASE,
-			resp_script_key(name, key), &entry, &found,
-			&err) != STATUS_OK) {
-			call->out->end = call->out->start + mark;
-			return resp_reply_failure(call, &err);
-		}
-		resp_write_integer(call->out, found);
+		if (find_script(call->store, call->arguments[i], &found,
+			&err) == STATUS_OK)
+			resp_write_integer(call->out, found);
+		else if (err.code != STATUS_COLD)
+			break;
 	}
-	return ANSWER_REPLIED;
+	if (err.code == STATUS_OK)
+		return ANSWER_REPLIED;
+	call->out->end = call->out->start + mark;
+	return resp_wait_or_fail(call, &err);
 }
 
 enum answer

@@ -410,7 +410,8 @@ table_reader_block_afresh(struct table_reader *reader, uint64_t number,
 
 enum status
 table_reader_find_large(struct table_reader *reader, uint64_t *next,
-    uint64_t steps, uint32_t bytes, uint32_t *size, struct error *err)
+    uint64_t steps, uint32_t bytes, struct table_pin *pin, uint32_t *size,
+    struct error *err)
 {
 	struct stored_block block = {0};
 	struct table_section *records =
@@ -418,6 +419,10 @@ table_reader_find_large(struct table_reader *reader, uint64_t *next,
 	uint64_t first = *next;
 
 	*size = 0;
+	if (table_reader_expect_section(reader, pin, TABLE_SECTION_BLOCK_TABLE,
+		first * TABLE_BLOCK_RECORD_BYTES,
+		steps * TABLE_BLOCK_RECORD_BYTES, true, err) != STATUS_OK)
+		return err->code;
 	for (; *size == 0 && steps > 0 && *next < reader->block_count;
 	     steps--) {
 		if (find_block(reader, (*next)++, &block, err) != STATUS_OK)
@@ -439,9 +444,13 @@ enum status
 table_reader_first_entry(struct table_reader *reader, uint64_t number,
     struct table_pin *pin, struct entry *out, struct error *err)
 {
-	return read_entry(reader, number, 0, pin, out, err) == STATUS_OK
-	    ? STATUS_OK
-	    : table_reader_wrap(reader, err);
+	struct stored_block block = {0};
+
+	if (find_block(reader, number, &block, err) != STATUS_OK ||
+	    touch_block(reader, &block, pin, err) != STATUS_OK ||
+	    read_entry(reader, number, 0, pin, out, err) != STATUS_OK)
+		return table_reader_wrap(reader, err);
+	return STATUS_OK;
 }
 
 enum status

@@ -96,7 +96,7 @@ void table_reader_read_through(
  * where none was found, and *next 0 at the end of the table.
  */
 enum status table_reader_find_large(struct table_reader *reader, uint64_t *next,
-    uint64_t steps, uint32_t bytes, uint32_t *size,
+    uint64_t steps, uint32_t bytes, struct table_pin *pin, uint32_t *size,
     struct error *err) MUST_CHECK;
 
 /*

@@ -8,6 +8,7 @@
 #include "common/codec/checksum.h"
 #include "common/engine/lsm/memtable/memtable_pin.h"
 #include "common/engine/lsm/record/iterator.h"
+#include "common/engine/lsm/table/table_misses.h"
 #include "common/engine/lsm/table/table_reader.h"
 #include "common/engine/lsm/view/held_entry.h"
 #include "common/engine/lsm/view/view.h"
@@ -46,6 +47,7 @@ struct view_largest {
 	struct iterator *it; /* over the memtable; NULL: it was not begun */
 	uint64_t block; /* of the table */
 	struct table_pin pin;
+	bool has_moved; /* the last step did not miss a page */
 	struct arena memory; /* of keys */
 	/* From the largest on. */
 	struct candidate candidates[LARGEST_CANDIDATES];
@@ -166,30 +168,34 @@ walk_table(struct view_largest *largest, struct error *err)
 {
 	struct table_reader *table =
 	    largest->view->tables[largest->index].reader;
+	uint64_t next = largest->block;
 	struct entry entry;
 	uint32_t size;
 
-	if (table_reader_find_large(table, &largest->block, BLOCKS_PER_RUN,
-		(uint32_t)least(largest), &size, err) != STATUS_OK)
+	if (table_reader_find_large(table, &next, BLOCKS_PER_RUN,
+		(uint32_t)least(largest), &largest->pin, &size,
+		err) != STATUS_OK)
 		return err->code;
 	if (size > 0) {
-		if (table_reader_first_entry(table, largest->block - 1,
-			&largest->pin, &entry, err) != STATUS_OK)
+		if (table_reader_first_entry(table, next - 1, &largest->pin,
+			&entry, err) != STATUS_OK)
 			return err->code;
 		consider(largest, &entry);
-	} else if (largest->block == 0) {
+	} else if (next == 0) {
 		largest->index++;
 	}
+	largest->block = next;
 	return STATUS_OK;
 }
 
-/* Waits for the disk. *out is zeroed if the key is absent or has expired. */
+/* *out is zeroed if the key is absent or has expired. */
 static enum status
 find_entry(const struct view_largest *largest, struct slice key,
     struct entry *out, struct error *err)
 {
 	struct memtable_query query = {key, hash64(key), largest->sequence_max};
-	struct table_misses *misses = view_defer(largest->view, NULL);
+	struct table_misses *misses =
+	    view_defer(largest->view, largest->pin.misses);
 	enum lookup found;
 	enum status status = view_find(largest->view, &query, out, &found, err);
 
@@ -240,10 +246,9 @@ find_string_key(
 }
 
 static enum status
-judge(struct view_largest *largest, struct error *err)
+verify(struct view_largest *largest, const struct candidate *candidate,
+    struct error *err)
 {
-	const struct candidate *candidate =
-	    &largest->candidates[largest->index++];
 	struct slice key = buffer_slice(&candidate->key);
 	struct entry entry;
 
@@ -289,13 +294,20 @@ run_guarded(void *context, struct error *err)
 	case STEP_TABLES:
 		return walk_table(largest, err);
 	default:
-		return judge(largest, err);
+		if (verify(largest, &largest->candidates[largest->index],
+			err) != STATUS_OK)
+			return err->code;
+		largest->index++;
+		return STATUS_OK;
 	}
 }
 
 enum status
-view_largest_run(struct view_largest *largest, bool *is_done, struct error *err)
+view_largest_run(struct view_largest *largest, struct table_misses *misses,
+    bool *is_done, struct error *err)
 {
+	enum status status;
+
 	while (
 	    largest->step < STEP_DONE && largest->index >= step_end(largest)) {
 		largest->step++;
@@ -304,8 +316,13 @@ view_largest_run(struct view_largest *largest, bool *is_done, struct error *err)
 	*is_done = largest->step == STEP_DONE;
 	if (*is_done)
 		return STATUS_OK;
+	largest->pin.misses = misses;
 	/* view_find() has a guard of its own, which may be inside of this. */
-	return bus_guard_run(run_guarded, largest, err);
+	status = bus_guard_run(run_guarded, largest, err);
+	if (status == STATUS_COLD)
+		misses->has_moved |= largest->has_moved;
+	largest->has_moved = status == STATUS_OK;
+	return status == STATUS_COLD ? STATUS_OK : status;
 }
 
 size_t

@@ -29,6 +29,7 @@
 
 struct fence_set;
 struct slot_table;
+struct table_misses;
 struct view;
 struct view_largest;
 
@@ -49,9 +50,12 @@ void view_largest_resolve_held(
 /* NULL is allowed. */
 void view_largest_close(struct view_largest *largest);
 
-/* Runs one short step. Sets *is_done when the search is complete. */
-enum status view_largest_run(
-    struct view_largest *largest, bool *is_done, struct error *err) MUST_CHECK;
+/*
+ * Runs one short step. Sets *is_done when the search is complete. Unless
+ * `misses` is NULL, a step that needs the disk only adds its pages to them.
+ */
+enum status view_largest_run(struct view_largest *largest,
+    struct table_misses *misses, bool *is_done, struct error *err) MUST_CHECK;
 
 /* Of a search that is done, from the largest on; borrowed until it closes. */
 size_t view_largest_found(

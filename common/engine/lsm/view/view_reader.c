@@ -285,6 +285,12 @@ view_reader_find_at(struct view_reader *reader, struct slice key,
 }
 
 struct table_misses *
+view_reader_misses(const struct view_reader *reader)
+{
+	return reader->misses;
+}
+
+struct table_misses *
 view_reader_defer(struct view_reader *reader, struct table_misses *misses)
 {
 	struct table_misses *before = reader->misses;

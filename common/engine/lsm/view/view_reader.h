@@ -177,6 +177,9 @@ enum status view_reader_find_at(struct view_reader *reader, struct slice key,
 struct table_misses *
 view_reader_defer(struct view_reader *reader, struct table_misses *misses);
 
+/* The list that view_reader_defer() has set. */
+struct table_misses *view_reader_misses(const struct view_reader *reader);
+
 /* While this is on, the value of a long string may have only its size. */
 void view_reader_skip_strings(struct view_reader *reader, bool skips);
 

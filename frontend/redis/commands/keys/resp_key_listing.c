@@ -2,7 +2,7 @@
  * KEYS. The command scans a snapshot in bounded steps and gathers the matches.
  * If they become too many, it starts over as a deferred reply
  * (resp_deferred.h): one pass counts the matches for the array header, and a
- * second pass sends them.
+ * second pass sends them. In a MULTI it cannot yield, so it defers at once.
  */
 #include "common/codec/glob.h"
 #include "frontend/redis/commands/replies/resp_deferred.h"
@@ -111,6 +111,10 @@ gather_keys(struct resp_call *call)
 
 	if (!glob_is_allowed(pattern))
 		return resp_refuse(call, GLOB_ERROR_LIMIT);
+	if (!call->may_move && resp_can_defer(call)) {
+		(void)resp_defer(call, &options);
+		return ANSWER_REPLIED;
+	}
 	task->is_started = true;
 	if (resp_scan_prefix(call, glob_prefix(pattern), match_key, &matcher,
 		&is_end, &err) != STATUS_OK)

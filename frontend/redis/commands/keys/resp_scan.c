@@ -558,8 +558,7 @@ load_cursor(struct scan_run *run)
 	} else if (cursors != NULL &&
 	    cursors->find(cursors->context, &stored, &found, &err) !=
 		STATUS_OK) {
-		return err.code == STATUS_COLD ? ANSWER_WAITS
-					       : resp_reply_failure(call, &err);
+		return resp_wait_or_fail(call, &err);
 	} else if (found) {
 		scan->cursor = stored;
 		scan->position = position;

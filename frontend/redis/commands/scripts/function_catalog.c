@@ -111,7 +111,7 @@ function_catalog_read(
 	bool found;
 
 	*out = SLICE_EMPTY;
-	if (store->get(store->context, SYSTEM_DATABASE,
+	if (store->ask(store->context, SYSTEM_DATABASE,
 		slice_of_string(FUNCTION_CATALOG_KEY), &entry, &found,
 		err) != STATUS_OK)
 		return err->code;
@@ -129,7 +129,7 @@ function_code_read(const struct tcp_store *store, struct slice library,
 
 	buffer_append_slice(&key, slice_of_string(FUNCTION_CATALOG_KEY));
 	buffer_append_slice(&key, library);
-	status = store->get(store->context, SYSTEM_DATABASE, buffer_slice(&key),
+	status = store->ask(store->context, SYSTEM_DATABASE, buffer_slice(&key),
 	    &entry, &found, err);
 	buffer_deinit(&key);
 	if (status != STATUS_OK)

@@ -70,7 +70,7 @@ bool function_catalog_find(struct slice libraries, struct slice name,
 enum status function_catalog_open(
     struct slice value, struct slice *libraries, struct error *err) MUST_CHECK;
 
-/* These read the store; *out is borrowed until its next read. */
+/* These fail as the store's ask() does. *out is valid until its next read. */
 enum status function_catalog_read(const struct tcp_store *store,
     struct slice *out, struct error *err) MUST_CHECK;
 enum status function_code_read(const struct tcp_store *store,

@@ -66,17 +66,15 @@ totals_of(struct slice libraries)
 	return totals;
 }
 
-/* Copies the library records. Returns false after writing the error. */
+/* Copies the library records. Returns false as resp_look_up() does. */
 static bool
 copy_catalog(struct resp_call *call, struct buffer *out)
 {
 	struct slice libraries;
 	struct error err;
 
-	if (function_catalog_read(call->store, &libraries, &err) != STATUS_OK) {
-		(void)resp_reply_failure(call, &err);
-		return false;
-	}
+	if (function_catalog_read(call->store, &libraries, &err) != STATUS_OK)
+		return resp_ordered_fail(call, 1, &err);
 	buffer_append_slice(out, libraries);
 	return true;
 }
@@ -506,6 +504,21 @@ write_library(const struct resp_call *call, struct library_record library,
 	return STATUS_OK;
 }
 
+/* Starts the disk reads of all code at once. Returns false if there are any. */
+static bool
+has_code_in_memory(const struct tcp_store *store, struct slice libraries)
+{
+	struct library_record library;
+	bool is_in_memory = true;
+	struct error ignored;
+	struct slice code;
+
+	while (library_record_next(&libraries, &library))
+		is_in_memory &= function_code_read(store, library.name, &code,
+				    &ignored) != STATUS_COLD;
+	return is_in_memory;
+}
+
 static enum answer
 list_libraries(struct resp_call *call, const struct listing *listing,
     struct slice libraries)
@@ -515,6 +528,8 @@ list_libraries(struct resp_call *call, const struct listing *listing,
 	size_t count = 0;
 	struct error err;
 
+	if (listing->with_code && !has_code_in_memory(call->store, libraries))
+		return ANSWER_WAITS;
 	while (library_record_next(&libraries, &library)) {
 		if (!is_listed(listing, library.name))
 			continue;
@@ -522,7 +537,7 @@ list_libraries(struct resp_call *call, const struct listing *listing,
 		if (write_library(call, library, listing->with_code, &items,
 			&err) != STATUS_OK) {
 			buffer_deinit(&items);
-			return resp_reply_failure(call, &err);
+			return resp_wait_or_fail(call, &err);
 		}
 	}
 	return resp_reply_items(call, count, &items);
@@ -537,7 +552,7 @@ resp_run_function_list(struct resp_call *call)
 	enum answer answer;
 
 	if (!parse_listing(call, &listing) || !copy_catalog(call, &libraries))
-		return ANSWER_REPLIED;
+		return resp_unread(call);
 	listing.pattern = lower_case(listing.pattern, &pattern);
 	answer = list_libraries(call, &listing, buffer_slice(&libraries));
 	buffer_deinit(&pattern);
@@ -567,18 +582,21 @@ resp_run_function_dump(struct resp_call *call)
 {
 	struct buffer libraries = {0};
 	struct buffer dump = {0};
+	enum answer answer = ANSWER_REPLIED;
 	struct error err;
 
 	if (!copy_catalog(call, &libraries))
-		return ANSWER_REPLIED;
-	if (dump_libraries(call->store, buffer_slice(&libraries), &dump,
-		&err) == STATUS_OK)
+		return resp_unread(call);
+	if (!has_code_in_memory(call->store, buffer_slice(&libraries)))
+		answer = ANSWER_WAITS;
+	else if (dump_libraries(call->store, buffer_slice(&libraries), &dump,
+		     &err) == STATUS_OK)
 		resp_write_bulk(call->out, buffer_slice(&dump));
 	else
-		(void)resp_reply_failure(call, &err);
+		answer = resp_wait_or_fail(call, &err);
 	buffer_deinit(&dump);
 	buffer_deinit(&libraries);
-	return ANSWER_REPLIED;
+	return answer;
 }
 
 /* A running function blocks no other client here, so none is reported. */
@@ -591,7 +609,7 @@ resp_run_function_stats(struct resp_call *call)
 	struct error err;
 
 	if (function_catalog_read(call->store, &libraries, &err) != STATUS_OK)
-		return resp_reply_failure(call, &err);
+		return resp_wait_or_fail(call, &err);
 	totals = totals_of(libraries);
 	resp_write_map(call->out, protocol, 2);
 	resp_write_bulk_string(call->out, "running_script");

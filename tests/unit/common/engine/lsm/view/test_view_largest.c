@@ -81,7 +81,8 @@ expect(struct fixture *fixture, const char *keys)
 	ASSERT_OK(view_reader_refresh(fixture->reader, &err), &err);
 	ASSERT_OK(view_reader_largest(fixture->reader, &largest, &err), &err);
 	while (!is_done)
-		ASSERT_OK(view_largest_run(largest, &is_done, &err), &err);
+		ASSERT_OK(
+		    view_largest_run(largest, NULL, &is_done, &err), &err);
 	for (size_t i = 0; i < view_largest_found(largest, &found); i++) {
 		if (i > 0)
 			buffer_append_byte(&text, ' ');

@@ -334,7 +334,8 @@ snapshots_and_scans_have_pins_of_their_own(void)
 	view_reader_rest(reader);
 	write_some();
 	while (!is_done)
-		ASSERT_OK(view_largest_run(largest, &is_done, &err), &err);
+		ASSERT_OK(
+		    view_largest_run(largest, NULL, &is_done, &err), &err);
 	view_largest_close(largest);
 	CU_ASSERT_TRUE(keeps_recycling());
 	tear_down();
