@@ -49,6 +49,7 @@ take_keys(struct kvctl *kvctl)
 	    {options[OPTION_PREFIX], &keys->prefix},
 	    {options[OPTION_START], &keys->start},
 	    {options[OPTION_END], &keys->end},
+	    {options[OPTION_DELIMITER], &keys->delimiter},
 	};
 	struct error err;
 
@@ -75,6 +76,7 @@ keys_deinit(struct kvctl_keys *keys)
 	buffer_deinit(&keys->prefix);
 	buffer_deinit(&keys->start);
 	buffer_deinit(&keys->end);
+	buffer_deinit(&keys->delimiter);
 }
 
 /*
@@ -156,12 +158,12 @@ check_empty_values(const struct kvctl *kvctl)
 	static const enum option options[] = {OPTION_PREFIX, OPTION_END,
 	    OPTION_CLIENT, OPTION_DATA_DIR, OPTION_USER, OPTION_SECRET_FILE,
 	    OPTION_TLS_AUTHORITY, OPTION_TLS_CERTIFICATE, OPTION_TLS_KEY,
-	    OPTION_ENCODING};
+	    OPTION_ENCODING, OPTION_DELIMITER};
 	const struct verb *verb = kvctl->verb;
-	/* The first three only print keys. delete has a message of its own. */
+	/* The first four only read keys. delete has a message of its own. */
 	bool takes_all_keys = verb->run == kvctl_scan ||
-	    verb->run == kvctl_watch || verb->run == kvctl_db_dump ||
-	    verb->run == kvctl_delete;
+	    verb->run == kvctl_count || verb->run == kvctl_watch ||
+	    verb->run == kvctl_db_dump || verb->run == kvctl_delete;
 
 	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
 		const char *value = kvctl->arguments->options[options[i]];
@@ -307,7 +309,8 @@ run(struct arguments *arguments)
 		return verb_unknown(arguments->words, arguments->word_count);
 	kvctl.words = arguments->words + verb_word_count(verb);
 	kvctl.word_count = arguments->word_count - verb_word_count(verb);
-	if ((verb->run == kvctl_scan || verb->run == kvctl_watch) &&
+	if ((verb->run == kvctl_scan || verb->run == kvctl_count ||
+		verb->run == kvctl_watch) &&
 	    kvctl.word_count > 0) {
 		if (arguments_has(arguments, OPTION_PREFIX))
 			return kvctl_misuse(

@@ -137,6 +137,7 @@ judge(const struct frame_request *request, const struct user *user,
 			return ACCESS_GRANTED;
 		/* fallthrough */
 	case FRAME_OPCODE_SCAN:
+	case FRAME_OPCODE_LIST:
 		*object = request->start;
 		return rights_scan(
 		    user, request->database, request->start, request->end);
@@ -193,7 +194,8 @@ static bool
 concerns_users(const struct frame_request *request)
 {
 	return request->database == SYSTEM_DATABASE &&
-	    slice_starts_with(request->opcode == FRAME_OPCODE_SCAN
+	    slice_starts_with(request->opcode == FRAME_OPCODE_SCAN ||
+			request->opcode == FRAME_OPCODE_LIST
 		    ? request->start
 		    : request->key,
 		slice_of_string(USER_KEY_PREFIX));

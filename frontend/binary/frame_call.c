@@ -17,6 +17,7 @@
 #include "frontend/binary/frame_route.h"
 #include "frontend/binary/frame_values.h"
 #include "frontend/core/store/entity_tags.h"
+#include "common/engine/reader/key_level.h"
 #include "common/engine/reader/value_view.h"
 #include "frontend/core/worker/front.h"
 #include "common/protocols/binary/frame_format.h"
@@ -51,6 +52,7 @@ frame_call_class(const struct frame_request *request)
 	case FRAME_OPCODE_STAT:
 	case FRAME_OPCODE_MULTI_GET:
 	case FRAME_OPCODE_SCAN:
+	case FRAME_OPCODE_LIST:
 	case FRAME_OPCODE_EXPORT:
 		return REQUEST_READ;
 	default:
@@ -403,6 +405,7 @@ run_multi_get(struct frame_call *call)
 /* A page of a SCAN under way. */
 struct page {
 	struct frame_call *call;
+	struct key_level level;
 	struct frame_reply_list list;
 	enum value_type type; /* of a value that the client cannot take */
 	size_t bytes; /* of keys and whole values that were come upon */
@@ -428,10 +431,9 @@ has_room(struct page *page, struct tcp_entry *entry)
 	if (!is_full && complete(page->call, entry, &err) == STATUS_OK)
 		return buffer_size(&page->rest) == 0;
 	if (buffer_size(&page->rest) == 0) {
-		buffer_append_slice(&page->rest, entry->key);
-		/* An end is not in the range: this is the least that is not. */
-		if ((page->call->request->flags & FRAME_REVERSE) != 0)
-			buffer_append_byte(&page->rest, 0);
+		key_level_resume(&page->level, entry->key,
+		    (page->call->request->flags & FRAME_REVERSE) != 0, true,
+		    &page->rest);
 		if (!is_full)
 			error_copy(&page->failure, &err);
 	}
@@ -448,6 +450,7 @@ add_entry(void *visitor, const struct tcp_entry *found)
 
 	if (!has_room(page, &whole) ||
 	    ((flags & FRAME_KEYS_ONLY) == 0 &&
+		key_level_common_prefix(&page->level, found->key).size == 0 &&
 		check_type(page->call, found->type, &page->failure) !=
 		    STATUS_OK))
 		return;
@@ -488,7 +491,9 @@ run_scan(struct frame_call *call)
 	    .bytes_max = scan_limit(request->bytes_max,
 		FRAME_SCAN_BYTES_DEFAULT, FRAME_SCAN_BYTES_MAX),
 	};
-	struct page page = {.call = call, .bytes_max = range.bytes_max};
+	struct page page = {.call = call,
+	    .level = {request->prefix_size, request->value},
+	    .bytes_max = range.bytes_max};
 	struct error err;
 	bool is_end;
 	enum status status;
@@ -498,8 +503,10 @@ run_scan(struct frame_call *call)
 		    buffer_slice(&resume);
 	list_resume(&page.list, call);
 	task->resume = (struct buffer){0};
-	status = call->store->scan(call->store->context, &range, add_entry,
-	    &page, &task->resume, &is_end, &err);
+	status = key_level_scan(&page.level, call->store, &range,
+	    &(struct key_level_visitor){
+		add_entry, &page, &task->resume, &is_end},
+	    &err);
 	buffer_deinit(&resume);
 	if (buffer_size(&page.rest) > 0) {
 		buffer_deinit(&task->resume);
@@ -696,6 +703,7 @@ frame_call_run(struct frame_call *call)
 	case FRAME_OPCODE_MULTI_GET:
 		return run_multi_get(call);
 	case FRAME_OPCODE_SCAN:
+	case FRAME_OPCODE_LIST:
 		return run_scan(call);
 	default:
 		return run_write(call);

@@ -79,6 +79,7 @@ static const uint8_t operations[] = {
     [FRAME_OPCODE_STAT] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_MULTI_GET] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_SCAN] = METRIC_OPERATION_SCAN,
+    [FRAME_OPCODE_LIST] = METRIC_OPERATION_SCAN,
     [FRAME_OPCODE_WATCH] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_EXPORT] = METRIC_OPERATION_SCAN,
     [FRAME_OPCODE_PUT] = METRIC_OPERATION_PUT,
@@ -434,6 +435,7 @@ describe_read(const struct frame_request *read, struct trace_words *words)
 			trace_words_add_key(words, key);
 		break;
 	case FRAME_OPCODE_SCAN:
+	case FRAME_OPCODE_LIST:
 	case FRAME_OPCODE_EXPORT:
 		trace_words_add_string(words, frame_opcode_name(read->opcode));
 		trace_words_add(words, read->start);

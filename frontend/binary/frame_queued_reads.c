@@ -20,6 +20,7 @@ frame_queued_is_eligible(const struct frame_request *request)
 	case FRAME_OPCODE_STAT:
 	case FRAME_OPCODE_MULTI_GET:
 	case FRAME_OPCODE_SCAN:
+	case FRAME_OPCODE_LIST:
 		return request->database != SYSTEM_DATABASE;
 	default:
 		return false;

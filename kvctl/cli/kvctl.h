@@ -48,6 +48,7 @@ struct kvctl {
 		struct buffer prefix;
 		struct buffer start; /* those of the prefix, if there is one */
 		struct buffer end;
+		struct buffer delimiter;
 	} keys;
 	const char *data_dir; /* NULL: ./data, else the system's node */
 	uint64_t timeout_ms;

@@ -46,6 +46,12 @@ _Static_assert(OPTION_COUNT <= 2 * 64, "two masks hold all options");
 	"  --start KEY    start at this key\n" \
 	"  --end KEY      stop before this key\n"
 
+#define DELIMITER                                                           \
+	"  --delimiter TEXT\n"                                              \
+	"                 only one level: keys with TEXT after the prefix " \
+	"appear\n"                                                          \
+	"                 once, as their common prefix up to TEXT\n"
+
 #define ARCHIVE                                                       \
 	"  --archive DIR  the node's backup.archive directory\n"      \
 	"                 (default: \"archive\" in the directory of " \

@@ -475,7 +475,10 @@ moving_bound(struct frame_request *request)
 void
 node_scan_init(struct node_scan *scan, const struct kvctl *kvctl)
 {
-	scan->request.opcode = FRAME_OPCODE_SCAN;
+	scan->request.value = buffer_slice(&kvctl->keys.delimiter);
+	scan->request.prefix_size = (uint32_t)buffer_size(&kvctl->keys.prefix);
+	scan->request.opcode = scan->request.value.size > 0 ? FRAME_OPCODE_LIST
+							    : FRAME_OPCODE_SCAN;
 	scan->request.flags |= frame_consistency_flag(kvctl->consistency);
 	scan->request.start = buffer_slice(&kvctl->keys.start);
 	scan->request.end = buffer_slice(&kvctl->keys.end);

@@ -8,6 +8,7 @@
 
 #include "common/base/buffer.h"
 #include "config/value.h"
+#include "common/engine/reader/key_level.h"
 #include "common/engine/types/opaque.h"
 #include "common/engine/types/value_module.h"
 #include "kvctl/cli/advice.h"
@@ -519,29 +520,56 @@ note_pattern(struct slice prefix)
 		    (int)prefix.size, (const char *)prefix.data);
 }
 
+/* Prints a key with its value, or a common prefix. */
+static void
+print_name(const struct kvctl *kvctl, const struct frame_entry *entry)
+{
+	const struct key_level level = {buffer_size(&kvctl->keys.prefix),
+	    buffer_slice(&kvctl->keys.delimiter)};
+	json_t *line;
+
+	if (key_level_common_prefix(&level, entry->key).size == 0) {
+		print_entry(kvctl, entry,
+		    !arguments_has(kvctl->arguments, OPTION_KEYS));
+	} else if (kvctl->is_json) {
+		line = json_object();
+		output_set(line, "prefix", entry->key);
+		output_json(line);
+	} else {
+		print_entry(kvctl, entry, false);
+	}
+}
+
+/* A scan of the keys that the command line selects. */
+struct listing {
+	uint8_t flags;
+	uint64_t limit;
+	bool only_counts;
+	uint64_t count;
+};
+
 /* Prints entry by entry; what is printed was read, whatever comes next. */
 static enum exit_code
-print_scan(const struct kvctl *kvctl, struct shard_selection *shards,
-    uint8_t flags, uint64_t limit)
+read_listing(const struct kvctl *kvctl, struct shard_selection *shards,
+    struct listing *listing)
 {
-	struct merged_scan *scan = merged_scan_create(shards, flags);
+	struct merged_scan *scan = merged_scan_create(shards, listing->flags);
 	enum merged_result result = MERGED_ENTRY;
 	enum exit_code code = EXIT_DONE;
 	bool is_whole = true;
-	uint64_t left = limit;
 
-	while (code == EXIT_DONE && result != MERGED_END && left > 0 &&
-	    !ferror(stdout)) {
+	while (code == EXIT_DONE && result != MERGED_END &&
+	    listing->count < listing->limit && !ferror(stdout)) {
 		struct frame_entry entry;
 		struct error err;
 
-		if (merged_scan_next(scan, left, &entry, &result, &err) !=
-		    STATUS_OK) {
+		if (merged_scan_next(scan, listing->limit - listing->count,
+			&entry, &result, &err) != STATUS_OK) {
 			code = kvctl_fail(&err);
 		} else if (result == MERGED_ENTRY) {
-			print_entry(
-			    kvctl, &entry, (flags & FRAME_KEYS_ONLY) == 0);
-			left--;
+			if (!listing->only_counts)
+				print_name(kvctl, &entry);
+			listing->count++;
 		} else if (result == MERGED_TOO_LARGE) {
 			kvctl_say_bytes(NODE_SCAN_SKIPPED_TEXT, entry.key);
 			is_whole = false;
@@ -550,32 +578,20 @@ print_scan(const struct kvctl *kvctl, struct shard_selection *shards,
 	merged_scan_close(scan);
 	if (code == EXIT_DONE)
 		code = shard_selection_confirm(shards);
-	if (code == EXIT_DONE && left == limit && is_whole)
+	if (code == EXIT_DONE && listing->count == 0 && is_whole)
 		note_pattern(buffer_slice(&kvctl->keys.prefix));
 	return code == EXIT_DONE && !is_whole ? EXIT_REFUSED : code;
 }
 
-enum exit_code
-kvctl_scan(const struct kvctl *kvctl)
+static enum exit_code
+run_listing(const struct kvctl *kvctl, struct listing *listing)
 {
-	const char *const *options = kvctl->arguments->options;
 	struct slice prefix = buffer_slice(&kvctl->keys.prefix);
 	struct shard_selection shards;
-	uint64_t limit = UINT64_MAX;
-	uint8_t flags = 0;
-	enum exit_code code;
-	struct error err;
+	enum exit_code code = shard_selection_open(kvctl, false, &shards);
 
-	if (options[OPTION_LIMIT] != NULL &&
-	    value_parse_count(options[OPTION_LIMIT], &limit, &err) != STATUS_OK)
-		return kvctl_say(EXIT_MISUSED, "--limit %s", err.text);
-	if (options[OPTION_KEYS] != NULL)
-		flags = FRAME_KEYS_ONLY;
-	if (options[OPTION_REVERSE] != NULL)
-		flags |= FRAME_REVERSE;
-	code = shard_selection_open(kvctl, false, &shards);
 	if (code == EXIT_DONE)
-		code = print_scan(kvctl, &shards, flags, limit);
+		code = read_listing(kvctl, &shards, listing);
 	/* No line must not be taken for no keys. */
 	if (code == EXIT_UNREACHABLE && prefix.size > 0)
 		kvctl_say_bytes(
@@ -586,4 +602,39 @@ kvctl_scan(const struct kvctl *kvctl)
 					     : "");
 	shard_selection_deinit(&shards);
 	return code;
+}
+
+enum exit_code
+kvctl_scan(const struct kvctl *kvctl)
+{
+	const char *const *options = kvctl->arguments->options;
+	struct listing listing = {.limit = UINT64_MAX};
+	struct error err;
+
+	if (options[OPTION_LIMIT] != NULL &&
+	    value_parse_count(options[OPTION_LIMIT], &listing.limit, &err) !=
+		STATUS_OK)
+		return kvctl_say(EXIT_MISUSED, "--limit %s", err.text);
+	if (options[OPTION_KEYS] != NULL)
+		listing.flags = FRAME_KEYS_ONLY;
+	if (options[OPTION_REVERSE] != NULL)
+		listing.flags |= FRAME_REVERSE;
+	return run_listing(kvctl, &listing);
+}
+
+enum exit_code
+kvctl_count(const struct kvctl *kvctl)
+{
+	struct listing listing = {
+	    .flags = FRAME_KEYS_ONLY, .limit = UINT64_MAX, .only_counts = true};
+	enum exit_code code = run_listing(kvctl, &listing);
+
+	if (code != EXIT_DONE)
+		return code;
+	if (kvctl->is_json)
+		output_json(
+		    json_pack("{s:I}", "count", (json_int_t)listing.count));
+	else
+		printf("%" PRIu64 "\n", listing.count);
+	return EXIT_DONE;
 }

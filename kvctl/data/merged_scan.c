@@ -106,7 +106,11 @@ merged_scan_next(struct merged_scan *scan, uint64_t wanted,
 	}
 	if (first == NULL)
 		return STATUS_OK;
-	first->is_consumed = true;
+	/* Several shards can have the same common prefix. */
+	for (size_t i = 0; i < scan->count; i++)
+		scan->cursors[i].is_consumed =
+		    scan->cursors[i].state != MERGED_END &&
+		    slice_equal(scan->cursors[i].head.key, first->head.key);
 	*entry = first->head;
 	*out = first->state;
 	return STATUS_OK;

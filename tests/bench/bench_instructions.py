@@ -17,7 +17,6 @@ import itertools
 import os
 import random
 import re
-import shutil
 import sys
 import unittest
 from collections.abc import Iterator
@@ -27,15 +26,12 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
 from support.clients import http_wire
 from support.clients.resp_client import RespClient, RespError, encode
+from support.nodes.callgrind import read_total, wrap
 from support.nodes.deployment import SLOTS, Deployment, key_slot
 from support.nodes.node import PATIENCE, PROGRAMS, Node
 
 KEYS = 1000
 DEPTH = 16
-WRAPPER = """#!/bin/sh
-exec valgrind --quiet --tool=callgrind --vgdb=no \\
-    --callgrind-out-file="%s/callgrind.%%p" "%s" "$@"
-"""
 WORKERS = {"frontend": "tcp-0", "storaged": "storaged-0"}
 KEY = "KEY"
 SET = ("SET", KEY, "v" * 100)
@@ -141,11 +137,6 @@ def create_index(address: tuple[str, int]) -> None:
         assert client.call("FT.SEARCH", "other", "*")[0] == 1
 
 
-def read_total(node: Node, pid: int) -> int:
-    with open("%s/callgrind.%d" % (node.folder, pid)) as file:
-        return int(re.findall(r"^totals: (\d+)", file.read(), re.M)[0])
-
-
 def count_instructions(programs: str, row: Row, requests: int) -> int:
     case = unittest.TestCase()
     try:
@@ -153,11 +144,8 @@ def count_instructions(programs: str, row: Row, requests: int) -> int:
         node = (deployment.shard(1).nodes[0] if deployment
                 else Node(case, "tcp: {workers: 1}\nhttp: {workers: 1}",
                           row.flags))
-        node.programs = shutil.copytree(programs, node.folder + "/bin")
-        for name in row.programs:
-            with open(os.path.join(node.programs, name), "w") as file:
-                file.write(WRAPPER % (
-                    node.folder, os.path.abspath(os.path.join(programs, name))))
+        node.programs = programs
+        wrap(node, row.programs)
         if deployment:
             address = deployment.start().shard(1).address("cluster")
             # Its requests for the map would be counted too.

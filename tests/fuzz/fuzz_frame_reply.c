@@ -38,6 +38,7 @@ take_item(const struct frame *frame, struct slice *list)
 		taken = frame_reply_next_value(list, &entry);
 		break;
 	case FRAME_OPCODE_SCAN:
+	case FRAME_OPCODE_LIST:
 		taken = frame_reply_next_entry(list, &entry);
 		break;
 	case FRAME_OPCODE_WATCH:

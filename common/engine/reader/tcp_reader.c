@@ -129,6 +129,17 @@ read_elements(struct key_reader *reader, struct view_scan *scan,
 	return status;
 }
 
+/* A request that advances between its waits for the disk may wait again. */
+static void
+report_progress(struct key_reader *reader)
+{
+	struct table_misses *misses = view_reader_defer(reader->view, NULL);
+
+	(void)view_reader_defer(reader->view, misses);
+	if (misses != NULL && misses->is_new)
+		misses->has_moved = true;
+}
+
 static enum status
 reader_scan(void *context, const struct tcp_range *range,
     void (*on_entry)(void *visitor, const struct tcp_entry *entry),
@@ -157,6 +168,8 @@ reader_scan(void *context, const struct tcp_range *range,
 		view_scan_close(scan);
 		return failed(reader, err);
 	}
+	if (UNLIKELY(range->has_advanced) && page.count == 0 && !page.is_end)
+		report_progress(reader);
 	for (size_t i = 0; i < page.count; i++) {
 		struct tcp_entry entry =
 		    tcp_reader_entry(reader, &page.entries[i]);

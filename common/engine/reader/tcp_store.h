@@ -48,6 +48,7 @@ struct tcp_range {
 	struct slice end; /* the first not in it; empty: no bound */
 	bool is_reverse; /* of a scan: from the last key to the first */
 	bool keys_only;
+	bool has_advanced; /* an earlier scan of this run has made progress */
 	size_t steps_max; /* entries inspected */
 	size_t entries_max; /* shown, at least 1 */
 	size_t bytes_max; /* of keys and values; one entry is always shown */

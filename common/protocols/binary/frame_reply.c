@@ -321,6 +321,7 @@ take_list(struct slice *input, struct frame_reply *out)
 			ok = frame_reply_next_value(input, &entry);
 			break;
 		case FRAME_OPCODE_SCAN:
+		case FRAME_OPCODE_LIST:
 			ok = frame_reply_next_entry(input, &entry);
 			break;
 		case FRAME_OPCODE_WATCH:
@@ -363,6 +364,7 @@ take_success(struct slice *payload, struct frame_reply *out)
 		    u64_take(payload, &out->entry.ttl_ms) &&
 		    u64_take(payload, &out->value_bytes);
 	case FRAME_OPCODE_SCAN:
+	case FRAME_OPCODE_LIST:
 		if (!take_list(payload, out) || !u8_take(payload, &more) ||
 		    !sized_take(payload, &out->next))
 			return false;

@@ -15,6 +15,9 @@
 #define READ_FLAGS                                           \
 	(FRAME_CONSISTENCY_LOCAL | FRAME_CONSISTENCY_LEASE | \
 	    FRAME_CONSISTENCY_QUORUM)
+#define SCAN_FLAGS                                                   \
+	(FRAME_KEYS_ONLY | FRAME_WITH_DEADLINES | FRAME_WITH_TYPES | \
+	    FRAME_REVERSE | READ_FLAGS)
 
 /* Which fields the payload of an operation has, in this order. */
 enum {
@@ -30,6 +33,7 @@ enum {
 	HAS_LOGIN = 512,
 	IS_SYSTEM = 2048, /* no field: its database is SYSTEM_DATABASE */
 	HAS_PREFIX = 1024, /* behind the place from which on it counts */
+	HAS_PREFIX_SIZE = 4096,
 };
 #define HAS_KEYS (HAS_KEY | HAS_RANGE | HAS_LIST | HAS_PREFIX)
 
@@ -58,10 +62,9 @@ static const struct shape shapes[256] = {
 	FRAME_KEYS_ONLY | FRAME_WITH_DEADLINES | FRAME_WITH_TYPES |
 	    FRAME_NO_TOUCH | READ_FLAGS,
 	false},
-    [FRAME_OPCODE_SCAN] = {HAS_LIMITS | HAS_RANGE,
-	FRAME_KEYS_ONLY | FRAME_WITH_DEADLINES | FRAME_WITH_TYPES |
-	    FRAME_REVERSE | READ_FLAGS,
-	false},
+    [FRAME_OPCODE_SCAN] = {HAS_LIMITS | HAS_RANGE, SCAN_FLAGS, false},
+    [FRAME_OPCODE_LIST] = {HAS_LIMITS | HAS_VALUE | HAS_RANGE | HAS_PREFIX_SIZE,
+	SCAN_FLAGS, false},
     [FRAME_OPCODE_WATCH] = {HAS_PREFIX, FRAME_KEYS_ONLY | FRAME_ALL_DATABASES,
 	false},
     [FRAME_OPCODE_EXPORT] = {HAS_VALUE | HAS_RANGE,
@@ -149,6 +152,8 @@ encode_payload(struct buffer *out, const struct frame_request *request)
 	if (fields & HAS_RANGE) {
 		sized_append(out, request->start);
 		sized_append(out, request->end);
+		if (fields & HAS_PREFIX_SIZE)
+			u32_append(out, request->prefix_size);
 	}
 	if (fields & HAS_PREFIX) {
 		sized_append(out, request->value);
@@ -219,7 +224,9 @@ take_fields(struct slice *input, unsigned fields, struct frame_request *out)
 	    !sized_take(input, &out->value))
 		return false;
 	if ((fields & HAS_RANGE) &&
-	    (!sized_take(input, &out->start) || !sized_take(input, &out->end)))
+	    (!sized_take(input, &out->start) || !sized_take(input, &out->end) ||
+		((fields & HAS_PREFIX_SIZE) &&
+		    !u32_take(input, &out->prefix_size))))
 		return false;
 	if ((fields & HAS_PREFIX) &&
 	    (!sized_take(input, &out->value) ||
@@ -331,7 +338,7 @@ check_range(const struct frame_request *request,
 	/* The next key behind a longest one has one byte more. */
 	size_t bytes_max = limits->key_bytes_max + is_scan;
 
-	/* The value of an export is the key at which it resumes. */
+	/* The value is the resume key of an export, or a list's delimiter. */
 	if (request->start.size > bytes_max || request->end.size > bytes_max ||
 	    request->value.size > bytes_max)
 		return refuse(FRAME_STATUS_KEY_SIZE, err,

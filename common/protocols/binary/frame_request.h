@@ -36,6 +36,7 @@ struct frame_request {
 	struct slice end; /* the key behind the last; empty: no bound */
 	uint32_t count_max; /* SCAN; 0 leaves it to the server */
 	uint32_t bytes_max; /* SCAN; 0 leaves it to the server */
+	uint32_t prefix_size; /* LIST: a SCAN whose `value` is a delimiter */
 	uint32_t count; /* MULTI_GET, BATCH: items in `list` */
 	struct slice list; /* made by frame_list_add_*() */
 };

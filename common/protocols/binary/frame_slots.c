@@ -49,6 +49,7 @@ find_slot(struct frame_slots *slots, const struct frame_request *item)
 	case FRAME_OPCODE_IMPORT_SOURCE:
 		return SLOT_NONE;
 	case FRAME_OPCODE_SCAN:
+	case FRAME_OPCODE_LIST:
 	case FRAME_OPCODE_EXPORT:
 	case FRAME_OPCODE_WATCH:
 	case FRAME_OPCODE_DELETE_RANGE:

@@ -7,6 +7,7 @@
 #include "common/engine/lsm/view/view_scan.h"
 #include "common/engine/types/json/value_json.h"
 #include "common/protocols/access/rights.h"
+#include "common/engine/reader/key_level.h"
 #include "common/engine/reader/key_reader.h"
 #include "common/engine/reader/value_view.h"
 #include "common/engine/reader/tcp_reader.h"
@@ -15,13 +16,27 @@
 #include "frontend/http/message/http_request.h"
 #include "frontend/http/message/http_target.h"
 
+/* The parameters whose values are any bytes. An empty one has no effect. */
+enum list_text {
+	TEXT_PREFIX,
+	TEXT_DELIMITER,
+	TEXT_START,
+	TEXT_END,
+	TEXT_LAST, /* the last name of the page, or before it */
+	TEXT_COUNT
+};
+
+static const char *const text_names[TEXT_COUNT] = {
+    "prefix", "delimiter", "start", "end", "start_after"};
+
 struct http_list {
-	struct buffer prefix;
+	struct buffer texts[TEXT_COUNT];
+	struct key_level level;
 	/* What is left of the range; an empty end: no bound. */
 	struct buffer start;
 	struct buffer end;
-	struct buffer last; /* the last key of the page, or before it */
 	struct buffer body;
+	struct buffer prefixes; /* the items of that member */
 	struct buffer whole; /* a large value, in one piece */
 	uint8_t database;
 	unsigned count_max;
@@ -29,9 +44,36 @@ struct http_list {
 	bool is_local;
 	bool has_values;
 	bool is_reverse;
-	size_t count;
+	bool only_counts;
+	size_t count; /* of keys and common prefixes */
+	size_t key_count;
 	size_t bytes;
 };
+
+/* What became of an entry that the scan has shown. */
+enum taking {
+	TAKES, /* it is on the page */
+	TAKES_NO_MORE, /* there is no room for it */
+	TAKES_LATER, /* it is on the disk */
+	TAKES_FAILED,
+};
+
+/* One scan of a list. */
+struct list_run {
+	struct http_list *list;
+	struct tcp_store store;
+	struct type_filter *types;
+	enum taking taking; /* of the first entry that is not on the page */
+	struct buffer rest; /* the bound at which that entry is the first */
+	size_t ahead_bytes; /* of the values that were requested after it */
+	struct error *err;
+};
+
+static struct slice
+text_of(const struct http_list *list, enum list_text text)
+{
+	return buffer_slice(&list->texts[text]);
+}
 
 static bool
 parameter_take(void *context, const struct http_parameter *parameter,
@@ -40,16 +82,14 @@ parameter_take(void *context, const struct http_parameter *parameter,
 	struct http_list *list = context;
 	struct slice value = parameter->value;
 
-	if (slice_is_word(parameter->name, "prefix")) {
-		buffer_clear(&list->prefix, 0);
-		buffer_append_slice(&list->prefix, value);
-		return true;
-	}
-	if (slice_is_word(parameter->name, "start_after")) {
-		buffer_clear(&list->last, 0);
-		buffer_append_slice(&list->last, value);
-		return true;
-	}
+	for (size_t i = 0; i < TEXT_COUNT; i++)
+		if (slice_is_word(parameter->name, text_names[i])) {
+			buffer_replace(&list->texts[i], value);
+			return true;
+		}
+	if (slice_is_word(parameter->name, "count"))
+		return http_switch_take(
+		    value, "count", &list->only_counts, problem);
 	if (slice_is_word(parameter->name, "limit"))
 		return http_count_take(value, "limit", "a number",
 		    HTTP_LIST_COUNT_MAX, &list->count_max, problem);
@@ -63,32 +103,46 @@ parameter_take(void *context, const struct http_parameter *parameter,
 		return http_switch_take(
 		    value, "reverse", &list->is_reverse, problem);
 	return http_problem_set_field(problem, 400, "query",
-	    "the parameters are prefix, start_after, limit, values, reverse, "
-	    "consistency, local and db");
+	    "the parameters are prefix, delimiter, start, end, start_after, "
+	    "limit, values, reverse, count, consistency, local and db");
 }
 
-/* The keys with the prefix that come behind `last`, if there is one. */
+static bool
+check_count(const struct http_list *list, struct http_problem *problem)
+{
+	return !list->only_counts ||
+	    (list->count_max == 0 && !list->has_values) ||
+	    http_problem_set_field(problem, 400, "count",
+		"count cannot be combined with limit or values");
+}
+
+/* Moves the start or the end of the range, unless that would widen it. */
+static void
+narrow_range(struct http_list *list, bool is_end, struct slice bound)
+{
+	struct buffer *own = is_end ? &list->end : &list->start;
+	int order = slice_compare(bound, buffer_slice(own));
+
+	if (bound.size > 0 &&
+	    (is_end ? order < 0 || buffer_size(own) == 0 : order > 0))
+		buffer_replace(own, bound);
+}
+
 static void
 range_begin(struct http_list *list)
 {
-	struct slice prefix = buffer_slice(&list->prefix);
-	struct slice last = buffer_slice(&list->last);
+	struct buffer bound = {0};
 
-	buffer_append_slice(&list->start, prefix);
-	buffer_append_prefix_end(&list->end, prefix);
-	if (last.size == 0)
+	buffer_append_slice(&list->start, text_of(list, TEXT_PREFIX));
+	buffer_append_prefix_end(&list->end, text_of(list, TEXT_PREFIX));
+	narrow_range(list, false, text_of(list, TEXT_START));
+	narrow_range(list, true, text_of(list, TEXT_END));
+	if (text_of(list, TEXT_LAST).size == 0)
 		return;
-	if (!list->is_reverse && slice_compare(last, prefix) >= 0) {
-		/* The least key that is greater has one more zero byte. */
-		buffer_clear(&list->start, 0);
-		buffer_append_slice(&list->start, last);
-		buffer_append_byte(&list->start, 0);
-	} else if (list->is_reverse &&
-	    (buffer_size(&list->end) == 0 ||
-		slice_compare(last, buffer_slice(&list->end)) < 0)) {
-		buffer_clear(&list->end, 0);
-		buffer_append_slice(&list->end, last);
-	}
+	key_level_resume(&list->level, text_of(list, TEXT_LAST),
+	    list->is_reverse, false, &bound);
+	narrow_range(list, list->is_reverse, buffer_slice(&bound));
+	buffer_deinit(&bound);
 }
 
 struct http_list *
@@ -99,14 +153,19 @@ http_list_create(const struct http_target *target, struct buffer *scratch,
 
 	list->database = target->database;
 	list->is_local = target->is_local;
-	list->count_max = HTTP_LIST_COUNT_DEFAULT;
 	if (!http_query_take(
-		target->query, scratch, parameter_take, list, problem)) {
+		target->query, scratch, parameter_take, list, problem) ||
+	    !check_count(list, problem)) {
 		http_list_close(list);
 		return NULL;
 	}
+	if (list->count_max == 0)
+		list->count_max = HTTP_LIST_COUNT_DEFAULT;
+	list->level = (struct key_level){
+	    text_of(list, TEXT_PREFIX).size, text_of(list, TEXT_DELIMITER)};
 	range_begin(list);
-	buffer_printf(&list->body, "{\"keys\":[");
+	if (!list->only_counts)
+		buffer_printf(&list->body, "{\"keys\":[");
 	*consistency = list->consistency;
 	return list;
 }
@@ -116,10 +175,11 @@ http_list_close(struct http_list *list)
 {
 	if (list == NULL)
 		return;
-	buffer_deinit(&list->prefix);
+	for (size_t i = 0; i < TEXT_COUNT; i++)
+		buffer_deinit(&list->texts[i]);
 	buffer_deinit(&list->start);
 	buffer_deinit(&list->end);
-	buffer_deinit(&list->last);
+	buffer_deinit(&list->prefixes);
 	buffer_deinit(&list->body);
 	buffer_deinit(&list->whole);
 	mem_free(list);
@@ -128,7 +188,7 @@ http_list_close(struct http_list *list)
 struct slice
 http_list_prefix(const struct http_list *list)
 {
-	return buffer_slice(&list->prefix);
+	return text_of(list, TEXT_PREFIX);
 }
 
 struct key_range
@@ -144,7 +204,7 @@ entry_add(
 {
 	struct buffer *body = &list->body;
 
-	if (list->count++ > 0)
+	if (list->key_count++ > 0)
 		buffer_append_byte(body, ',');
 	buffer_append_byte(body, '{');
 	value_json_append_text(body, "key", key);
@@ -160,7 +220,16 @@ entry_add(
 	}
 	http_reply_ttl(body, entry->ttl_ms);
 	buffer_append_byte(body, '}');
-	list->bytes += entry->key.size + entry->value.size;
+}
+
+static void
+prefix_add(struct http_list *list, struct slice prefix)
+{
+	struct buffer *out = &list->prefixes;
+
+	buffer_printf(out, buffer_size(out) > 0 ? ",{" : "{");
+	value_json_append_text(out, "prefix", prefix);
+	buffer_append_byte(out, '}');
 }
 
 /* Ends the document, with the way to the next page if there is one. */
@@ -169,6 +238,10 @@ finish(struct http_list *list, bool is_end)
 {
 	struct buffer *body = &list->body;
 
+	if (list->level.delimiter.size > 0) {
+		buffer_printf(body, "],\"prefixes\":[");
+		buffer_append_slice(body, buffer_slice(&list->prefixes));
+	}
 	if (is_end) {
 		buffer_printf(body, "],\"next\":null}\n");
 		return;
@@ -185,153 +258,133 @@ finish(struct http_list *list, bool is_end)
 	if (list->consistency != CONSISTENCY_DEFAULT)
 		buffer_printf(body, "&consistency=%s",
 		    consistency_name(list->consistency));
-	if (buffer_size(&list->prefix) > 0) {
-		buffer_printf(body, "&prefix=");
-		http_target_escape(body, buffer_slice(&list->prefix));
-	}
-	buffer_printf(body, "&start_after=");
-	http_target_escape(body, buffer_slice(&list->last));
+	for (enum list_text text = 0; text < TEXT_COUNT; text++)
+		if (text_of(list, text).size > 0) {
+			buffer_printf(body, "&%s=", text_names[text]);
+			http_target_escape(body, text_of(list, text));
+		}
 	buffer_printf(body, "\"}\n");
 }
-
-/* What became of an entry that the scan has shown. */
-enum taking {
-	TAKES, /* it is on the page */
-	TAKES_NO_MORE, /* there is no room for it */
-	TAKES_LATER, /* it is on the disk */
-	TAKES_FAILED,
-};
 
 /*
  * A large value is gathered only now. What no page has room for is named
  * without its value.
  */
 static enum taking
-entry_take(struct http_list *list, struct key_reader *reader, struct slice key,
-    struct tcp_entry entry, struct error *err)
+entry_take(struct list_run *run, struct tcp_entry entry)
 {
-	const struct tcp_store store = tcp_reader_store(reader);
-	size_t size = value_size(&store, &entry);
+	struct http_list *list = run->list;
+	struct slice name = entry.key;
+	size_t size = value_size(&run->store, &entry);
+	bool is_omitted = size > HTTP_ELEMENTS_BYTES_MAX;
 
-	if (size > HTTP_ELEMENTS_BYTES_MAX)
-		entry.value = SLICE_EMPTY;
-	else if (list->count > 0 &&
-	    list->bytes + entry.key.size + size > HTTP_LIST_BYTES_MAX)
+	if (list->count > 0 &&
+	    list->bytes + name.size + (is_omitted ? 0 : size) >
+		HTTP_LIST_BYTES_MAX)
 		return TAKES_NO_MORE;
-	else if (value_complete(&store, &entry, HTTP_ELEMENTS_BYTES_MAX, true,
-		     &list->whole, err) != STATUS_OK)
-		return err->code == STATUS_COLD ? TAKES_LATER : TAKES_FAILED;
-	entry_add(list, key, &entry);
-	buffer_clear(&list->last, KEY_BYTES_MAX);
-	buffer_append_slice(&list->last, key);
+	if (is_omitted)
+		entry.value = SLICE_EMPTY;
+	if (key_level_common_prefix(&list->level, name).size > 0) {
+		prefix_add(list, name);
+	} else if ((list->has_values && run->types->hidden != 0 &&
+		       rights_check_type(run->types, entry.type, run->err) !=
+			   STATUS_OK) ||
+	    (!is_omitted &&
+		value_complete(&run->store, &entry, HTTP_ELEMENTS_BYTES_MAX,
+		    true, &list->whole, run->err) != STATUS_OK)) {
+		return run->err->code == STATUS_COLD ? TAKES_LATER
+						     : TAKES_FAILED;
+	} else {
+		entry_add(list, name, &entry);
+	}
+	list->count++;
+	list->bytes += name.size + entry.value.size;
+	buffer_replace(&list->texts[TEXT_LAST], name);
 	return TAKES;
 }
 
 /* Has the disk read what the rest of the page needs, in one wait. */
 static void
-ask_ahead(struct http_list *list, struct key_reader *reader,
-    const struct view_scan_page *page, size_t next)
+ask_ahead(struct list_run *run, struct tcp_entry entry)
 {
-	const struct tcp_store store = tcp_reader_store(reader);
-	size_t left = HTTP_LIST_BYTES_MAX;
+	struct error ignored;
 
-	for (; next < page->count; next++) {
-		struct tcp_entry entry =
-		    tcp_reader_entry(reader, &page->entries[next]);
-		size_t size = value_size(&store, &entry);
-		struct error ignored;
-
-		if (size > left)
-			return;
-		left -= size;
-		(void)!value_complete(&store, &entry, HTTP_ELEMENTS_BYTES_MAX,
-		    true, &list->whole, &ignored);
-	}
+	run->ahead_bytes += value_size(&run->store, &entry);
+	if (run->ahead_bytes <= HTTP_LIST_BYTES_MAX)
+		(void)!value_complete(&run->store, &entry,
+		    HTTP_ELEMENTS_BYTES_MAX, true, &run->list->whole, &ignored);
 }
 
-/* Notes where the next run goes on; `is_left`: with this very key. */
 static void
-range_cut(struct http_list *list, struct slice key, bool is_left)
+on_entry(void *context, const struct tcp_entry *entry)
 {
-	struct buffer *bound = list->is_reverse ? &list->end : &list->start;
+	struct list_run *run = context;
+	struct http_list *list = run->list;
 
-	buffer_clear(bound, KEY_BYTES_MAX);
-	buffer_append_slice(bound, key);
-	/* The end itself is not in the range. */
-	if (list->is_reverse && is_left)
-		buffer_append_byte(bound, 0);
+	if (list->only_counts)
+		list->count++;
+	else if (run->taking == TAKES_LATER)
+		ask_ahead(run, *entry);
+	else if (run->taking == TAKES &&
+	    (run->taking = entry_take(run, *entry)) != TAKES)
+		key_level_resume(&list->level, entry->key, list->is_reverse,
+		    true, &run->rest);
 }
 
-/*
- * Takes over what the scan showed, and where it stopped, or the page does.
- */
-static enum taking
-page_take(struct http_list *list, const struct view_scan_page *page,
-    const struct view_scan *scan, struct key_reader *reader, struct error *err)
-{
-	enum taking taking = TAKES;
-	struct slice key = SLICE_EMPTY;
-
-	for (size_t i = 0; i < page->count && taking == TAKES; i++) {
-		key = key_reader_strip(
-		    reader, list->database, page->entries[i].key);
-		taking = entry_take(list, reader, key,
-		    tcp_reader_entry(reader, &page->entries[i]), err);
-		if (taking == TAKES_LATER)
-			ask_ahead(list, reader, page, i + 1);
-	}
-	if (taking == TAKES && !page->is_end)
-		key = key_reader_strip(
-		    reader, list->database, view_scan_resume_key(scan));
-	if (taking != TAKES || !page->is_end)
-		range_cut(list, key, taking != TAKES);
-	return taking;
-}
-
+/* Scans a part of the range, and removes what was taken from it. */
 static enum status
-check_types(const struct view_scan_page *page, struct type_filter *types,
-    struct error *err)
+scan_range(struct list_run *run, bool *is_end, struct error *err)
 {
-	for (size_t i = 0; types->hidden != 0 && i < page->count; i++)
-		if (rights_check_type(types, page->entries[i].type, err) !=
-		    STATUS_OK)
-			return err->code;
-	return STATUS_OK;
+	struct http_list *list = run->list;
+	const struct tcp_range range = {.database = list->database,
+	    .start = buffer_slice(&list->start),
+	    .end = buffer_slice(&list->end),
+	    .is_reverse = list->is_reverse,
+	    .keys_only = !list->has_values,
+	    .steps_max = VIEW_SCAN_STEPS_DEFAULT,
+	    .entries_max = list->only_counts ? VIEW_SCAN_STEPS_DEFAULT
+					     : list->count_max - list->count,
+	    .bytes_max = HTTP_LIST_BYTES_MAX - list->bytes};
+	struct buffer resume = {0};
+	enum status status = key_level_scan(&list->level, &run->store, &range,
+	    &(struct key_level_visitor){on_entry, run, &resume, is_end}, err);
+
+	/* A denied request may run again, and must list no key twice. */
+	narrow_range(list, list->is_reverse,
+	    buffer_slice(run->taking == TAKES ? &resume : &run->rest));
+	buffer_deinit(&resume);
+	buffer_deinit(&run->rest);
+	return status;
 }
 
 enum status
 http_list_run(struct http_list *list, struct key_reader *reader,
     struct type_filter *types, bool *is_whole, struct error *err)
 {
-	struct view_scan_limits limits = {
-	    .entries_max = list->count_max - list->count,
-	    .bytes_max = HTTP_LIST_BYTES_MAX - list->bytes,
-	    .steps_max = VIEW_SCAN_STEPS_DEFAULT,
-	    .keys_only = !list->has_values,
-	};
-	struct key_range range = http_list_range(list);
-	enum taking taking = TAKES_FAILED;
-	struct view_scan_page page;
-	struct view_scan *scan;
-	enum status status =
-	    key_reader_scan(reader, list->database, &range, &scan, err);
+	struct error failure;
+	struct list_run run = {.list = list,
+	    .store = tcp_reader_store(reader),
+	    .types = types,
+	    .err = &failure};
+	bool is_end = false;
 
-	if (status != STATUS_OK)
-		return status;
-	if (list->is_reverse)
-		view_scan_reverse(scan);
-	if (view_scan_read(scan, &limits, &page, err) == STATUS_OK &&
-	    (!list->has_values || check_types(&page, types, err) == STATUS_OK))
-		taking = page_take(list, &page, scan, reader, err);
-	view_scan_close(scan);
-	if (taking == TAKES_FAILED)
+	if (scan_range(&run, &is_end, err) != STATUS_OK)
 		return err->code;
-	*is_whole = taking == TAKES_NO_MORE ||
-	    (taking == TAKES &&
-		(page.is_end || list->count == list->count_max ||
+	if (run.taking == TAKES_FAILED)
+		return error_copy(err, &failure);
+	if (list->only_counts) {
+		*is_whole = is_end;
+		if (is_end)
+			buffer_printf(
+			    &list->body, "{\"count\":%zu}\n", list->count);
+		return STATUS_OK;
+	}
+	*is_whole = run.taking == TAKES_NO_MORE ||
+	    (run.taking == TAKES &&
+		(is_end || list->count == list->count_max ||
 		    list->bytes >= HTTP_LIST_BYTES_MAX));
 	if (*is_whole)
-		finish(list, taking == TAKES && page.is_end);
+		finish(list, run.taking == TAKES && is_end);
 	return STATUS_OK;
 }
 

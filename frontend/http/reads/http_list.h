@@ -4,7 +4,8 @@
  * {"keys":[{"key":"a","etag":"7","ttl":1.5},...],"next":"?limit=..."}: in the
  * order of their bytes, or against it, values only if asked for, and the next
  * page, or null behind the last key. That is a reference relative to this page,
- * since a proxy may have another path for it.
+ * since a proxy may have another path for it. A delimiter adds the member
+ * "prefixes" (key_level.h). With count=true the body is only {"count":N}.
  *
  * Limits     A page: HTTP_LIST_COUNT_MAX keys, HTTP_LIST_BYTES_MAX of keys and
  *            values, though one key at least.
@@ -32,8 +33,7 @@ struct key_reader;
 struct type_filter;
 
 /*
- * Takes prefix, start_after, limit, values, reverse and consistency from the
- * query; NULL, and the problem is set, if there is anything wrong with them.
+ * Parses the query. Returns NULL, and sets the problem, if it is invalid.
  */
 struct http_list *
 http_list_create(const struct http_target *target, struct buffer *scratch,

@@ -25,6 +25,7 @@ PAYLOADS: dict[str, Callable[..., bytes]] = {
     "check": binary.check, "increment": binary.increment,
     "multi_get": lambda *keys: binary.multi_get(keys),
     "scan": lambda start: binary.scan(start, count_max=SCAN_COUNT),
+    "list": lambda delimiter: binary.level(delimiter, count_max=SCAN_COUNT),
     "expire": lambda key: binary.expire(key, TTL_MS),
     "delete_range": lambda *bounds: b"".join(map(binary.packed, bounds)),
     "elements": lambda key, field, value: binary.elements(key, {field: value}),

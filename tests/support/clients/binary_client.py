@@ -9,7 +9,7 @@ PING, INFO, AUTH = 0x01, 0x02, 0x03
 GET, STAT, MULTI_GET, SCAN, WATCH, EXPORT = 0x10, 0x11, 0x12, 0x13, 0x14, 0x15
 PUT, DELETE, INCREMENT, EXPIRE, PERSIST, DELETE_RANGE, CHECK, BATCH = (
     0x20, 0x21, 0x22, 0x23, 0x24, 0x25, 0x26, 0x30)
-ELEMENTS = 0x27
+LIST, ELEMENTS = 0x16, 0x27
 IF_ABSENT, IF_PRESENT, IF_SEQUENCE, KEEP_TTL, RETURN_OLD, TTL_IS_DEADLINE = (
     0x01, 0x02, 0x04, 0x08, 0x10, 0x20)
 KEYS_ONLY, WITH_TYPES, REVERSE, NO_TOUCH = 0x01, 0x04, 0x08, 0x08
@@ -124,6 +124,13 @@ def expire(key, ttl):
 def scan(start=b"", end=b"", count_max=0, bytes_max=0):
     return struct.pack("<II", count_max, bytes_max) + packed(start) + \
         packed(end)
+
+
+def level(delimiter: bytes, prefix: bytes = b"", end: bytes = b"",
+          count_max: int = 0) -> bytes:
+    """The payload of the operation `list`."""
+    return struct.pack("<II", count_max, 0) + packed(delimiter) + \
+        packed(prefix) + packed(end) + struct.pack("<I", len(prefix))
 
 
 def multi_get(keys):

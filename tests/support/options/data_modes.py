@@ -200,7 +200,8 @@ SHARD = Differs("--shard 2", fixture=ShardedKeys)
 PUT = DATABASE, SEQUENCE, "--ttl 1h", "--path $.x"
 READ = DATABASE, CONSISTENCY
 DELETE = DATABASE, SEQUENCE, SHARD, "--path $.x", "--prefix a"
-SCAN = (*READ, SHARD, "--prefix b", "--start a2", "--end a2", "--limit 1")
+COUNT = *READ, SHARD, "--prefix b", "--start a2", "--end a2"
+SCAN = *COUNT, "--limit 1", "--delimiter 1"
 WATCH = (DATABASE, "--after {later_place}", "--count 1",
          "--exec 'touch ran'")
 PRINT_TTL = """--exec '%s ttl new --endpoint {endpoint} | wc -c'""" % KVCTL
@@ -251,6 +252,7 @@ MODES = [
     Mode("scan" + NODE, Keys, *SCAN, ESCAPED_PREFIX),
     Mode("scan a" + NODE, Keys, *SCAN,
          Differs("--escaped", words=r"scan '\x61'")),
+    Mode("count" + NODE, Keys, *COUNT, "--delimiter :", ESCAPED_PREFIX),
     Mode("watch --after {place} --count 2" + NODE, Changes, *WATCH,
          Differs("--prefix a"), Sooner("--escaped", beside=r"--prefix '\x61'"),
          Sooner("--shard 2", words="watch", instead="--shard 1",

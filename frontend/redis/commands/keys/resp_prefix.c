@@ -13,6 +13,7 @@
 #include "common/engine/command/batch.h"
 #include "common/base/mem.h"
 #include "common/engine/types/value_module.h"
+#include "common/engine/reader/key_level.h"
 #include "common/engine/reader/value_view.h"
 #include "frontend/redis/commands/keys/resp_prefix.h"
 #include "frontend/redis/commands/resp_handlers.h"
@@ -32,6 +33,7 @@ struct list_options {
 	struct slice from; /* the least key; empty: no bound */
 	struct slice to; /* the least key that is too great; likewise */
 	struct slice after; /* the cursor; empty: the first page */
+	struct key_level level;
 	int64_t limit;
 	bool is_reverse;
 	bool has_values;
@@ -74,7 +76,8 @@ static bool
 has_operand(struct slice option)
 {
 	return resp_is_word(option, "from") || resp_is_word(option, "to") ||
-	    resp_is_word(option, "after") || resp_is_word(option, "limit");
+	    resp_is_word(option, "after") || resp_is_word(option, "limit") ||
+	    resp_is_word(option, "delimiter");
 }
 
 static bool
@@ -107,7 +110,8 @@ parse_list_options(struct resp_call *call, struct list_options *out)
 	struct slice prefix;
 	bool is_valid = parse_bound(call, 1, &prefix);
 
-	*out = (struct list_options){.limit = LIMIT_DEFAULT};
+	*out = (struct list_options){
+	    .level.prefix_size = prefix.size, .limit = LIMIT_DEFAULT};
 	for (uint32_t i = 2; is_valid && i < call->count; i++) {
 		struct slice word = call->arguments[i];
 		bool has_value = i + 1 < call->count;
@@ -122,6 +126,9 @@ parse_list_options(struct resp_call *call, struct list_options *out)
 			is_valid = parse_bound(call, ++i, &out->to);
 		else if (has_value && resp_is_word(word, "after"))
 			is_valid = parse_bound(call, ++i, &out->after);
+		else if (has_value && resp_is_word(word, "delimiter"))
+			is_valid =
+			    parse_bound(call, ++i, &out->level.delimiter);
 		else if (has_value && resp_is_word(word, "limit"))
 			is_valid = parse_limit(call, ++i, &out->limit);
 		else if (!resp_is_word(word, "local"))
@@ -137,10 +144,8 @@ static void
 resume_at(struct tcp_task *task, const struct list_options *options,
     struct slice key, bool includes_key)
 {
-	buffer_replace(&task->resume, key);
-	/* A start is inclusive, and an end exclusive. */
-	if (includes_key == options->is_reverse)
-		buffer_append_byte(&task->resume, 0);
+	key_level_resume(&options->level, key, options->is_reverse,
+	    includes_key, &task->resume);
 }
 
 static void
@@ -209,8 +214,10 @@ scan_keys(struct resp_call *call, const struct list_options *options,
 	*is_end =
 	    range.end.size > 0 && slice_compare(range.start, range.end) >= 0;
 	if (!*is_end)
-		status = call->store->scan(call->store->context, &range,
-		    collect_key, list, &task->resume, is_end, err);
+		status = key_level_scan(&options->level, call->store, &range,
+		    &(struct key_level_visitor){
+			collect_key, list, &task->resume, is_end},
+		    err);
 	sort_keys(list);
 	buffer_deinit(&position);
 	buffer_deinit(&prefix_end);
@@ -264,18 +271,23 @@ append_string(struct resp_call *call, struct tcp_entry entry)
 	return LIST_FAILED;
 }
 
-/* Appends [key, type, time to live] and, if wanted, the value. */
+/*
+ * Appends [key, type, time to live] and, if wanted, the value. A common prefix
+ * has no entry.
+ */
 static enum list_step
 append_entry(struct resp_call *call, const struct list_options *options,
     struct slice key, const struct tcp_entry *entry)
 {
 	struct tcp_task *task = call->task;
 	struct buffer *out = &task->gathered;
-	size_t value_bytes =
-	    options->has_values ? value_size(call->store, entry) : 0;
-	bool is_omitted = !value_type_is_string(entry->type) &&
-	    (value_bytes > COLLECTION_BYTES_MAX ||
-		!value_type_is_visible(entry->type));
+	size_t value_bytes = options->has_values && entry != NULL
+	    ? value_size(call->store, entry)
+	    : 0;
+	bool is_omitted = entry == NULL ||
+	    (!value_type_is_string(entry->type) &&
+		(value_bytes > COLLECTION_BYTES_MAX ||
+		    !value_type_is_visible(entry->type)));
 
 	if (task->count == (uint64_t)options->limit ||
 	    (task->count > 0 &&
@@ -284,9 +296,10 @@ append_entry(struct resp_call *call, const struct list_options *options,
 		return LIST_PAGE_FULL;
 	resp_write_array(out, options->has_values ? 4 : 3);
 	resp_write_bulk(out, key);
-	resp_write_bulk_string(out, value_type_name(entry->type));
-	resp_write_integer(
-	    out, entry->ttl_ms > 0 ? (int64_t)entry->ttl_ms : -1);
+	resp_write_bulk_string(
+	    out, entry != NULL ? value_type_name(entry->type) : "prefix");
+	resp_write_integer(out,
+	    entry != NULL && entry->ttl_ms > 0 ? (int64_t)entry->ttl_ms : -1);
 	if (!options->has_values)
 		return LIST_CONTINUES;
 	if (is_omitted)
@@ -307,9 +320,12 @@ add_key(struct resp_call *call, const struct list_options *options,
 	struct tcp_entry entry;
 	enum list_step step = LIST_COLD;
 	struct error err;
-	bool found = false;
-	enum status status = call->store->ask(
-	    call->store->context, call->database, key, &entry, &found, &err);
+	bool is_prefix = key_level_common_prefix(&options->level, key).size > 0;
+	bool found = is_prefix;
+	enum status status = is_prefix
+	    ? STATUS_OK
+	    : call->store->ask(call->store->context, call->database, key,
+		  &entry, &found, &err);
 
 	if (status != STATUS_OK && status != STATUS_COLD) {
 		(void)resp_reply_failure(call, &err);
@@ -318,7 +334,8 @@ add_key(struct resp_call *call, const struct list_options *options,
 	if (status == STATUS_OK && !found)
 		return LIST_CONTINUES;
 	if (status == STATUS_OK)
-		step = append_entry(call, options, key, &entry);
+		step =
+		    append_entry(call, options, key, is_prefix ? NULL : &entry);
 	if (step == LIST_COLD) {
 		task->gathered.end = task->gathered.start + mark;
 		resume_at(task, options, key, true);
