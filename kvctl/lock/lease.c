@@ -78,11 +78,12 @@ read_lock(struct lease *lease, uint64_t until_ms, struct error *err)
 	if (call_store(lease, &get, until_ms, &reply, err) != STATUS_OK)
 		return err->code;
 	buffer_replace(&lease->holder, reply.entry.value);
-	lease->sequence = reply.entry.sequence;
 	lease->remaining_ms = reply.entry.ttl_ms;
-	return slice_equal(reply.entry.value, buffer_slice(&lease->identity))
-	    ? STATUS_OK
-	    : error_set(err, STATUS_CONFLICT, "another client holds it");
+	if (!slice_equal(reply.entry.value, buffer_slice(&lease->identity)))
+		return error_set(
+		    err, STATUS_CONFLICT, "another client holds it");
+	lease->sequence = reply.entry.sequence;
+	return STATUS_OK;
 }
 
 /*
@@ -99,7 +100,8 @@ write_if_held(struct lease *lease, const struct frame_request *write,
 	struct frame_request batch;
 	struct frame_reply reply;
 	struct buffer list = {0};
-	enum status status = read_lock(lease, until_ms, err);
+	enum status status =
+	    lease->sequence != 0 ? STATUS_OK : read_lock(lease, until_ms, err);
 	uint64_t now_ms = moment_ms();
 
 	if (status == STATUS_NOT_FOUND)
@@ -110,11 +112,13 @@ write_if_held(struct lease *lease, const struct frame_request *write,
 	batch = frame_request_checked(&check, write, &list);
 	status = call_store(lease, &batch, until_ms, &reply, err);
 	buffer_deinit(&list);
+	lease->sequence =
+	    status == STATUS_OK ? frame_reply_last_result(&reply).sequence : 0;
 	if (status == STATUS_OK || status == STATUS_UNKNOWN)
 		*sent_ms = now_ms;
 	/* The other write may be a delayed attempt of this contender. */
 	return status == STATUS_CONFLICT
-	    ? error_set(err, STATUS_BUSY, "its key keeps changing")
+	    ? error_set(err, STATUS_BUSY, "its key has changed")
 	    : status;
 }
 
@@ -127,6 +131,8 @@ lease_renew(struct lease *lease, uint64_t until_ms, struct error *err)
 	uint64_t sent_ms = 0;
 	enum status status;
 
+	/* A read leaves a hung node of a shard sooner than a write does. */
+	lease->sequence = 0;
 	do
 		status = write_if_held(lease, &expire, until_ms, &sent_ms, err);
 	while (pause_for_retry(status, until_ms));
@@ -151,7 +157,8 @@ lease_release(struct lease *lease, uint64_t until_ms, struct error *err)
 }
 
 static enum status
-try_acquire(struct lease *lease, uint64_t until_ms, struct error *err)
+try_acquire(struct lease *lease, bool reads_holder, uint64_t until_ms,
+    struct error *err)
 {
 	const struct frame_request put = {.opcode = FRAME_OPCODE_PUT,
 	    .flags = FRAME_IF_ABSENT,
@@ -162,12 +169,14 @@ try_acquire(struct lease *lease, uint64_t until_ms, struct error *err)
 	uint64_t sent_ms = moment_ms();
 	enum status status = call_store(lease, &put, until_ms, &reply, err);
 
+	lease->has_unknown_attempt |= status == STATUS_UNKNOWN;
 	if (status == STATUS_OK) {
-		lease->token = reply.result.sequence;
+		lease->token = lease->sequence = reply.result.sequence;
 		lease->renewed_ms = sent_ms;
 		if (moment_ms() < lease_time_ms(lease, LEASE_RENEW_PERCENT))
 			return STATUS_OK;
 	} else if (status == STATUS_CONFLICT &&
+	    (reads_holder || lease->has_unknown_attempt) &&
 	    read_lock(lease, until_ms, err) == STATUS_OK) {
 		lease->token = lease->sequence;
 	} else {
@@ -179,14 +188,14 @@ try_acquire(struct lease *lease, uint64_t until_ms, struct error *err)
 }
 
 enum status
-lease_acquire(struct lease *lease, struct error *err)
+lease_acquire(struct lease *lease, bool reads_holder, struct error *err)
 {
 	uint64_t until_ms = moment_ms() + lease->kvctl->timeout_ms;
 	enum status status;
 
 	/* NOT_FOUND: the lock became free during the attempt. */
 	do
-		status = try_acquire(lease, until_ms, err);
+		status = try_acquire(lease, reads_holder, until_ms, err);
 	while (status == STATUS_NOT_FOUND || pause_for_retry(status, until_ms));
 	return status;
 }
@@ -194,6 +203,7 @@ lease_acquire(struct lease *lease, struct error *err)
 /*
  * A restored store continues at the clock's sequence number, and its writes
  * then fall behind the clock. So a token bounds the time of the last restore.
+ * A shard that takes over slots may make the same jump.
  */
 enum status
 lease_find_restore_delay(struct lease *lease, uint64_t until_ms,

@@ -9,6 +9,7 @@
 #ifndef KVCTL_LOCK_LEASE_H
 #define KVCTL_LOCK_LEASE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/base/buffer.h"
@@ -28,9 +29,10 @@ struct lease {
 	uint64_t token; /* the fencing token, once it is held */
 	/* When the last acknowledged write was sent; the TTL began later. */
 	uint64_t renewed_ms;
+	uint64_t sequence; /* of this contender's key; 0: it must be read */
+	bool has_unknown_attempt; /* an acquisition may have been applied */
 	/* The key as it was last read. */
 	struct buffer holder;
-	uint64_t sequence;
 	uint64_t remaining_ms; /* 0: it never expires */
 };
 
@@ -47,9 +49,10 @@ lease_time_ms(const struct lease *lease, uint64_t percent)
 
 /*
  * Takes the lock if it is free, within --timeout. After CONFLICT, `holder` and
- * `remaining_ms` describe the other holder's lease.
+ * `remaining_ms` describe the other holder's lease, if `reads_holder` is set.
  */
-enum status lease_acquire(struct lease *lease, struct error *err) MUST_CHECK;
+enum status lease_acquire(
+    struct lease *lease, bool reads_holder, struct error *err) MUST_CHECK;
 
 /*
  * A restore may have lost the lock of a holder whose command is still running.

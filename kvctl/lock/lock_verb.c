@@ -162,18 +162,23 @@ acquire_lock(struct lock_run *run, struct error *err)
 	    began_ms + u64_min(options->wait_ms, UINT64_MAX - began_ms);
 	struct lock_waiter waiter;
 	bool has_waited = false;
+	bool is_released = false;
 	enum status status;
 
 	lock_waiter_init(&waiter, run->kvctl);
 	for (;;) {
-		status = lease_acquire(&run->lease, err);
+		/* After a release, the watch reports the next holder's TTL. */
+		status = lease_acquire(
+		    &run->lease, !is_released || options->is_verbose, err);
 		if (status != STATUS_CONFLICT || moment_ms() >= until_ms)
 			break;
 		if (!has_waited &&
 		    (options->is_verbose || run->lease.remaining_ms == 0))
 			note_holder(run, "waiting for");
 		has_waited = true;
-		lock_waiter_wait(&waiter, run->lease.remaining_ms, until_ms);
+		is_released = lock_waiter_wait(&waiter,
+		    is_released ? options->ttl_ms : run->lease.remaining_ms,
+		    until_ms);
 	}
 	lock_waiter_deinit(&waiter);
 	if (options->is_verbose && status == STATUS_CONFLICT)
@@ -265,7 +270,7 @@ outwait_lost_holder(struct lock_run *run)
 	if (delay_ms > 0)
 		kvctl_note("waiting %.1f s for an earlier holder of %s to "
 			   "stop, because the store may have just been "
-			   "restored",
+			   "restored, or been given slots",
 		    (double)delay_ms / 1000, run->name);
 	return keep_lease(run, moment_ms() + delay_ms);
 }

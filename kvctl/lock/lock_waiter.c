@@ -78,9 +78,10 @@ follow_events(struct lock_waiter *waiter, uint64_t *free_ms, uint64_t until_ms,
 		    err);
 		if (status != STATUS_OK)
 			return status == STATUS_TIMEOUT ? STATUS_OK : status;
+		/* Only a read can show whether these have removed the key. */
 		if (event.kind == FRAME_EVENT_GAP ||
 		    event.kind == FRAME_EVENT_DELETE_RANGE)
-			*free_ms = 0;
+			*free_ms = moment_ms();
 		else if (slice_equal(event.key, waiter->key))
 			*free_ms = event.kind == FRAME_EVENT_PUT
 			    ? expiry_ms(event.ttl_ms)
@@ -89,7 +90,7 @@ follow_events(struct lock_waiter *waiter, uint64_t *free_ms, uint64_t until_ms,
 	return STATUS_OK;
 }
 
-void
+bool
 lock_waiter_wait(
     struct lock_waiter *waiter, uint64_t remaining_ms, uint64_t until_ms)
 {
@@ -100,7 +101,7 @@ lock_waiter_wait(
 	    : follow_events(waiter, &free_ms, until_ms, &err);
 
 	if (status == STATUS_OK)
-		return;
+		return free_ms == 0;
 	if (!waiter->has_failed)
 		kvctl_note("polling the lock while it cannot be "
 			   "watched: %s",
@@ -108,4 +109,5 @@ lock_waiter_wait(
 	waiter->has_failed = true;
 	sleep_ms(u64_min(
 	    POLL_MS, u64_excess(u64_min(free_ms, until_ms), moment_ms())));
+	return false;
 }

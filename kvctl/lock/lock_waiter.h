@@ -29,9 +29,10 @@ void lock_waiter_deinit(struct lock_waiter *waiter);
 
 /*
  * Returns when the caller should try again, at the latest at `until_ms`.
- * `remaining_ms` is the TTL that the caller has just read; 0 if there is none.
+ * `remaining_ms` is the key's TTL until an event corrects it; 0 if it has none.
+ * The result is true if the watch has reported that the key is gone.
  */
-void lock_waiter_wait(
+bool lock_waiter_wait(
     struct lock_waiter *waiter, uint64_t remaining_ms, uint64_t until_ms);
 
 #endif
