@@ -10,7 +10,6 @@ MISSED.
 """
 
 import argparse
-import contextlib
 import os
 import random
 import signal
@@ -37,7 +36,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
 
 from support.nodes.cluster_nodes import Cluster
 from etcd import KEY, VALUE, Etcd, h2load
-from load import cpu_seconds, redis_benchmark, start_nginx, start_redis, wrk
+from load import (Cleanups, cpu_seconds, redis_benchmark, start_nginx,
+                  start_redis, wrk)
 from support.nodes.node import Node
 from support.clients.resp_client import RespClient, RespError
 
@@ -221,12 +221,6 @@ def report_failover(times):
               verdict(worst < FAILOVER_WORST_S)))
 
 
-class Cleanups(contextlib.ExitStack):
-    """What nodes expect of a test: that it clears away after them."""
-
-    addCleanup = contextlib.ExitStack.callback
-
-
 def main():
     # What runs and what was made is then cleared away, too.
     signal.signal(signal.SIGTERM, lambda number, frame: sys.exit(143))
@@ -250,6 +244,7 @@ def run_rounds(cleanups, nodes, folder):
     etcd, redis, nginx = Etcd(folder), Redis(folder), Nginx(folder)
     for side in (etcd, redis.peer, nginx.peer):
         cleanups.callback(side.end)
+    etcd.run("set", 1, 1)
 
     def sides(depth, **more):
         peer = {"nginx": nginx} if depth == 1 else {"redis": redis}

@@ -50,7 +50,6 @@ class Etcd:
             stdout=subprocess.DEVNULL, preexec_fn=die_with_parent,
             stderr=open(os.path.join(folder, name + ".log"), "w"))
             for name, client, peer in zip(names, self.clients, peers)]
-        self.run("set", 1, 1)
 
     def leader(self):
         """The address of the one that leads; waits for it."""

@@ -1,5 +1,6 @@
 """What the benches of whole servers share: peers, their CPU, load."""
 
+import contextlib
 import os
 import re
 import socket
@@ -56,6 +57,12 @@ def cpu_until_idle(pids, interval=0.1):
         if now - before < IDLE_SHARE * interval or time.monotonic() > deadline:
             return now
         before = now
+
+
+class Cleanups(contextlib.ExitStack):
+    """Stands in for the test case with which nodes register their cleanup."""
+
+    addCleanup = contextlib.ExitStack.callback
 
 
 class Peer:

@@ -3,6 +3,8 @@
 $(call bench_program,bench_client,common/os common/base,$(patsubst \
     %,tests/bench/client/%.c,replies template))
 $(call bench_program,bench_command,common/engine/apply common/os)
+$(call bench_program,bench_coordination,common/protocols/binary common/os,\
+    $(patsubst %,tests/bench/coordination/%.c,etcd grpc kvstore))
 $(call bench_program,bench_entry_log,replicator/log)
 $(call bench_program,bench_memtable,common/engine/lsm/memtable)
 $(call bench_program,bench_messages,common/os common/base)
@@ -21,7 +23,7 @@ $(call bench_program,bench_engine,storaged peers,$(patsubst \
 
 bench-programs: $(BENCH_PROGRAMS)
 
-bench: ## run benchmarks (ONLY=servers, peers, survey, fairness, engine, latency, scale, cluster, puts, shards, move, search or webdis)
+bench: ## run benchmarks (ONLY=servers, peers, survey, fairness, engine, latency, scale, cluster, coordination, puts, shards, move, search or webdis)
 	@for name in $(or $(ONLY),servers peers); do \
 	    $(MAKE) --no-print-directory bench-$$name \
 		$(if $(ONLY)$(ROUNDS),,ROUNDS=3) || exit; done
@@ -66,6 +68,13 @@ bench-cluster:
 	@./tests/support/deps.sh cluster
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@./tests/bench/bench_cluster.py $(BUILD) $(BENCH_CLUSTER)
+
+.PHONY: bench-coordination
+bench-coordination:
+	@./tests/support/deps.sh cluster
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs \
+	    $(BUILD)/tests/bench/bench_coordination
+	@./tests/bench/bench_coordination.py $(BUILD) $(BENCH_COORDINATION)
 
 bench-shards: deps-test
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
