@@ -10,6 +10,9 @@
 /* Half of the way around the world, on the map. */
 #define MAP_MAX 20037726.37
 
+/* More than the error of geo_distance(). */
+#define ROUNDING_METRES_MAX 1
+
 static double
 radians(double degrees)
 {
@@ -46,16 +49,36 @@ cell_of(struct geo_point place, double latitude_max, unsigned bits)
 	    cut(place.latitude, latitude_max, bits), bits};
 }
 
+/* Mask i alternates runs of 2^i ones and zeroes. */
+#define MASK_COUNT 6
+static const uint64_t masks[MASK_COUNT] = {0x5555555555555555,
+    0x3333333333333333, 0x0f0f0f0f0f0f0f0f, 0x00ff00ff00ff00ff,
+    0x0000ffff0000ffff, 0x00000000ffffffff};
+
+/* Moves bit i to position 2 i. */
+static uint64_t
+spread_bits(uint64_t bits)
+{
+	for (unsigned i = MASK_COUNT - 1; i-- > 0;)
+		bits = (bits | bits << (1u << i)) & masks[i];
+	return bits;
+}
+
+/* The inverse of spread_bits(). Ignores the odd positions. */
+static uint32_t
+gather_bits(uint64_t bits)
+{
+	bits &= masks[0];
+	for (unsigned i = 0; i < MASK_COUNT - 1; i++)
+		bits = (bits | bits >> (1u << i)) & masks[i + 1];
+	return (uint32_t)bits;
+}
+
 /* The bits of both in turn, that of the longitude first. */
 static uint64_t
 cell_number(const struct cell *cell)
 {
-	uint64_t number = 0;
-
-	for (unsigned i = 0; i < 32; i++)
-		number |= ((uint64_t)(cell->y >> i & 1) << 2 * i) |
-		    ((uint64_t)(cell->x >> i & 1) << (2 * i + 1));
-	return number;
+	return spread_bits(cell->x) << 1 | spread_bits(cell->y);
 }
 
 static double
@@ -99,14 +122,10 @@ struct geo_point
 geo_point_of(double score)
 {
 	uint64_t number = real_to_u64(score);
-	struct cell cell = {.bits = BITS};
-	struct bounds bounds;
+	const struct cell cell = {
+	    gather_bits(number >> 1), gather_bits(number), BITS};
+	const struct bounds bounds = cell_bounds(&cell);
 
-	for (unsigned i = 0; i < 32; i++) {
-		cell.y |= (uint32_t)(number >> 2 * i & 1) << i;
-		cell.x |= (uint32_t)(number >> (2 * i + 1) & 1) << i;
-	}
-	bounds = cell_bounds(&cell);
 	return (struct geo_point){
 	    clamp((bounds.least.longitude + bounds.most.longitude) / 2,
 		GEO_LONGITUDE_MAX),
@@ -163,6 +182,11 @@ geo_area_has(
 	    (distance_north(place.latitude, area->middle.latitude) >
 		    area->height / 2 ||
 		geo_distance(place, beside) > area->width / 2))
+		return false;
+	/* Spares the trigonometry for about half of the candidates. */
+	if (!area->is_box &&
+	    distance_north(place.latitude, area->middle.latitude) >
+		area->radius + ROUNDING_METRES_MAX)
 		return false;
 	*distance = geo_distance(area->middle, place);
 	return area->is_box || *distance <= area->radius;
