@@ -151,6 +151,8 @@ glob_matches(struct slice pattern, struct slice text)
 
 		if (at < pattern.size && pattern.data[at] == '*') {
 			star = ++at;
+			if (star == pattern.size)
+				return true;
 			star_place = place;
 			wasted = 0;
 			continue;

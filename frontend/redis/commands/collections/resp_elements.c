@@ -1,10 +1,10 @@
 #include "frontend/redis/commands/collections/resp_elements.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "common/base/arithmetic.h"
 #include "common/base/rng.h"
+#include "common/codec/decimal.h"
 #include "common/codec/glob.h"
 #include "common/engine/types/members.h"
 #include "common/engine/types/ordered_change.h"
@@ -309,14 +309,13 @@ scan_pages(
 }
 
 static void
-write_page(const struct scan_page *page, uint64_t cursor)
+write_page(const struct scan_page *page, uint32_t cursor)
 {
 	struct buffer *out = page->call->out;
-	char text[24];
+	char text[DECIMAL_BYTES_MAX];
 
-	snprintf(text, sizeof(text), "%" PRIu64, cursor);
 	resp_write_array(out, 2);
-	resp_write_bulk_string(out, text);
+	resp_write_bulk(out, slice_of(text, decimal_format(cursor, text)));
 	resp_write_array(
 	    out, page->parts == PART_MEMBER ? page->count : 2 * page->count);
 	buffer_append_slice(out, buffer_slice(&page->shown));
@@ -341,7 +340,7 @@ resp_scan_elements(struct resp_call *call, enum value_type type, unsigned parts)
 	cursor = value.is_large ? page.options.cursor : 0;
 	is_read = scan_pages(&page, &value, &cursor);
 	if (is_read)
-		write_page(&page, cursor > UINT32_MAX ? 0 : cursor);
+		write_page(&page, cursor > UINT32_MAX ? 0 : (uint32_t)cursor);
 	buffer_deinit(&page.shown);
 	buffer_deinit(&page.stored);
 	return is_read ? ANSWER_REPLIED : resp_unread(call);
