@@ -329,7 +329,7 @@ static bool
 assert_element(void *context, uint64_t rank, const struct element *element)
 {
 	struct packed *rest = context;
-	struct element wanted;
+	struct element wanted = {0};
 
 	CU_ASSERT_TRUE_FATAL(packed_next(rest, &wanted));
 	CU_ASSERT_TRUE_FATAL(slice_equal(element->member, wanted.member));

@@ -443,7 +443,7 @@ static uint32_t
 assert_elements(const struct model *model, struct slice value,
     const struct large *large, uint32_t bucket, uint64_t *bytes)
 {
-	struct packed packed;
+	struct packed packed = {0};
 	struct element element;
 	uint32_t count;
 	uint32_t field;

@@ -184,7 +184,6 @@ mutation_op_of(struct slice mutation)
 bool
 elements_cut(struct slice mutation, struct elements_cut *out)
 {
-	struct ordered_change change;
 	struct element arguments;
 
 	out->rest = elements_named(mutation);
@@ -193,9 +192,10 @@ elements_cut(struct slice mutation, struct elements_cut *out)
 		return false;
 	out->head =
 	    slice_of(mutation.data, mutation.size - out->rest.elements.size);
+	/* elements_named() gives a malformed mutation the count 0. */
 	return mutation_op_of(mutation)->is_splittable &&
 	    (!value_type_is_ordered(elements_list_type(mutation)) ||
-		ordered_open(mutation, &change));
+		out->rest.count > 0);
 }
 
 bool
@@ -460,6 +460,7 @@ struct named {
 	struct members members;
 	struct slice *values;
 	bool *are_old; /* the member was in the old value */
+	bool has_duplicates;
 };
 
 static void
@@ -484,6 +485,7 @@ named_take(struct named *named, struct work *work)
 		named->values[number] = element.value;
 		named->are_old[number] = false;
 	}
+	named->has_duplicates = named->members.count < count;
 }
 
 /*
@@ -518,7 +520,16 @@ pass_old(const struct work *work, const struct named *named, bool removes,
 	}
 	row_copy(row, copied, rest.elements.data + rest.elements.size);
 	row->count = work->old.count - (removes ? found : 0);
-	for (uint32_t i = 0; i < named->members.count && !removes; i++)
+	if (removes)
+		return found;
+	if (found == 0 && !named->has_duplicates) {
+		struct slice all = work->order.elements;
+
+		row_copy(row, all.data, all.data + all.size);
+		row->count += named->members.count;
+		return 0;
+	}
+	for (uint32_t i = 0; i < named->members.count; i++)
 		if (!named->are_old[i])
 			row_add(row, work->order.type,
 			    &(struct element){
@@ -665,16 +676,22 @@ pop(struct work *work)
 	struct packed rest = work->old;
 	struct row kept = row_begin(work, rest.elements.size);
 	struct row popped = row_begin(work, rest.elements.size);
+	const uint8_t *copied = rest.elements.data;
+	const uint8_t *start = copied;
 	struct element element;
 	struct rng rng;
 	uint32_t wanted = elements_popped(work->mutation, &rng.state);
 
-	for (uint32_t left = rest.count; packed_next(&rest, &element); left--) {
-		bool is_taken = rng_below(&rng, left) < wanted;
-
-		wanted -= is_taken;
-		row_add(is_taken ? &popped : &kept, work->old.type, &element);
+	for (; packed_next(&rest, &element); start = rest.elements.data) {
+		if (wanted == 0 || rng_below(&rng, rest.count + 1) >= wanted)
+			continue;
+		wanted--;
+		row_add(&popped, work->old.type, &element);
+		row_copy(&kept, copied, start);
+		copied = rest.elements.data;
 	}
+	row_copy(&kept, copied, start);
+	kept.count = work->old.count - rest.count - popped.count;
 	work->out->reply = row_finish(&popped, work->old.type);
 	return popped.count > 0 ? write_row(work, &kept) : ELEMENTS_APPLIED;
 }

@@ -1,45 +1,31 @@
 #include "common/engine/types/hash_fields.h"
 
-#include "common/codec/append.h"
 #include "common/codec/checksum.h"
 #include "common/engine/types/large.h"
 
 /* Above the sequences in use, and small enough for a double to hold a tag. */
 #define EXPIRED_TAG_MIN ((uint64_t)1 << 52)
 
-bool
-hash_field_decode(enum value_type encoding, const struct element *element,
-    struct hash_field *out)
-{
-	*out = (struct hash_field){element->member, element->value, 0};
-	return encoding != VALUE_TIMED_HASH ||
-	    (varint_take(&out->value, &out->deadline_ms) &&
-		out->deadline_ms <= FIELD_DEADLINE_MS_MAX);
-}
-
-bool
-hash_field_next(struct packed *fields, struct hash_field *out)
-{
-	struct element element;
-
-	return packed_next(fields, &element) &&
-	    hash_field_decode(fields->type, &element, out);
-}
-
 void
 hash_field_append(struct buffer *out, enum value_type encoding,
     const struct hash_field *field)
 {
 	bool is_timed = encoding == VALUE_TIMED_HASH;
+	size_t value_size = field->value.size +
+	    (is_timed ? varint_size(field->deadline_ms) : 0);
+	size_t size = varint_size(field->name.size) + varint_size(value_size) +
+	    field->name.size + value_size;
+	uint8_t *to = buffer_reserve(out, size);
 
-	varint_append(out, field->name.size);
-	varint_append(out,
-	    field->value.size +
-		(is_timed ? varint_size(field->deadline_ms) : 0));
-	buffer_append_slice(out, field->name);
+	to += varint_store(to, field->name.size);
+	to += varint_store(to, value_size);
+	if (field->name.size > 0)
+		to = mempcpy(to, field->name.data, field->name.size);
 	if (is_timed)
-		varint_append(out, field->deadline_ms);
-	buffer_append_slice(out, field->value);
+		to += varint_store(to, field->deadline_ms);
+	if (field->value.size > 0)
+		memcpy(to, field->value.data, field->value.size);
+	buffer_commit(out, size);
 }
 
 uint32_t

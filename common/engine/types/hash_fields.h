@@ -81,11 +81,25 @@ hash_field_is_expired(const struct hash_field *field, uint64_t now_ms)
 }
 
 /* Decodes an element. Returns false if its deadline is malformed. */
-bool hash_field_decode(enum value_type encoding, const struct element *element,
-    struct hash_field *out);
+static inline bool
+hash_field_decode(enum value_type encoding, const struct element *element,
+    struct hash_field *out)
+{
+	*out = (struct hash_field){element->member, element->value, 0};
+	return encoding != VALUE_TIMED_HASH ||
+	    (varint_take(&out->value, &out->deadline_ms) &&
+		out->deadline_ms <= FIELD_DEADLINE_MS_MAX);
+}
 
 /* Decodes the next field, expired or not. Returns false at the end. */
-bool hash_field_next(struct packed *fields, struct hash_field *out);
+static inline bool
+hash_field_next(struct packed *fields, struct hash_field *out)
+{
+	struct element element;
+
+	return packed_next(fields, &element) &&
+	    hash_field_decode(fields->type, &element, out);
+}
 
 /* Appends a field as an element. VALUE_HASH omits the deadline. */
 void hash_field_append(struct buffer *out, enum value_type encoding,

@@ -4,6 +4,7 @@
 
 #include "common/base/check.h"
 #include "common/codec/checksum.h"
+#include "common/engine/types/packed.h"
 
 /* Up to this many members are searched linearly, which is faster. */
 #define FEW 8u
@@ -30,7 +31,7 @@ members_init(struct members *members, struct arena *memory, uint32_t count_max)
  * seeded with the table's address, which clients cannot know, so they cannot
  * force collisions. Nothing that is written depends on the seed.
  */
-static uint32_t *
+static inline uint32_t *
 bucket_of(const struct members *members, struct slice member)
 {
 	uint64_t at = checksum64(member, (uintptr_t)members->buckets);
@@ -39,32 +40,40 @@ bucket_of(const struct members *members, struct slice member)
 		uint32_t *bucket = &members->buckets[at & members->mask];
 
 		if (*bucket == MEMBER_NONE ||
-		    slice_equal(members->list[*bucket], member))
+		    member_equal(members->list[*bucket], member))
 			return bucket;
 	}
 }
 
-uint32_t
-members_find(const struct members *members, struct slice member)
+static uint32_t
+find_among_few(const struct members *members, struct slice member)
 {
-	if (members->buckets != NULL)
-		return *bucket_of(members, member);
 	for (uint32_t i = 0; i < members->count; i++)
-		if (slice_equal(members->list[i], member))
+		if (member_equal(members->list[i], member))
 			return i;
 	return MEMBER_NONE;
 }
 
 uint32_t
+members_find(const struct members *members, struct slice member)
+{
+	return members->buckets != NULL ? *bucket_of(members, member)
+					: find_among_few(members, member);
+}
+
+uint32_t
 members_add(struct members *members, struct slice member, bool *is_new)
 {
-	uint32_t number = members_find(members, member);
+	uint32_t *bucket =
+	    members->buckets != NULL ? bucket_of(members, member) : NULL;
+	uint32_t number =
+	    bucket != NULL ? *bucket : find_among_few(members, member);
 
 	*is_new = number == MEMBER_NONE;
 	if (!*is_new)
 		return number;
-	if (members->buckets != NULL)
-		*bucket_of(members, member) = members->count;
+	if (bucket != NULL)
+		*bucket = members->count;
 	members->list[members->count] = member;
 	return members->count++;
 }

@@ -38,33 +38,14 @@ element_take_any(
 	return true;
 }
 
-bool
-packed_next(struct packed *packed, struct element *out)
-{
-	if (packed->count == 0)
-		return false;
-	/* HSET passes over a whole value, so its decoder is specialized. */
-	if (packed->type == VALUE_HASH
-		? !element_take(&packed->elements, VALUE_HASH, out)
-		: !element_take(&packed->elements, packed->type, out))
-		return false;
-	packed->count--;
-	return true;
-}
-
 static inline bool
 find_in(struct slice rest, enum value_type type, uint32_t count,
     struct slice member, struct element *out)
 {
 	struct element element;
 
-	/* Members mostly differ at their ends. */
 	for (; count > 0 && element_take(&rest, type, &element); count--)
-		if (element.member.size == member.size &&
-		    (member.size == 0 ||
-			element.member.data[member.size - 1] ==
-			    member.data[member.size - 1]) &&
-		    slice_equal(element.member, member)) {
+		if (member_equal(element.member, member)) {
 			*out = element;
 			return true;
 		}

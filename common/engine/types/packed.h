@@ -39,6 +39,16 @@ struct element {
 	struct slice value;
 };
 
+/* As slice_equal(). Members mostly differ at their ends, which saves a call. */
+static inline bool
+member_equal(struct slice a, struct slice b)
+{
+	return a.size == b.size &&
+	    (a.size == 0 ||
+		(a.data[a.size - 1] == b.data[a.size - 1] &&
+		    memcmp(a.data, b.data, a.size) == 0));
+}
+
 /* The value of an element of a sorted set. */
 static inline double
 score_load(struct slice value)
@@ -94,9 +104,6 @@ packed_open(struct slice value, struct packed *out)
 	out->elements.size = value.size - header_size;
 	return true;
 }
-
-/* Returns false at the end. */
-bool packed_next(struct packed *packed, struct element *out);
 
 /* False if there is no such member. */
 bool packed_find(
@@ -168,6 +175,17 @@ element_take(struct slice *elements, enum value_type type, struct element *out)
 	out->value = slice_of(bytes + head + member_size, value_size);
 	elements->data += size;
 	elements->size -= size;
+	return true;
+}
+
+/* Returns false at the end. */
+static inline bool
+packed_next(struct packed *packed, struct element *out)
+{
+	if (packed->count == 0 ||
+	    !element_take(&packed->elements, packed->type, out))
+		return false;
+	packed->count--;
 	return true;
 }
 

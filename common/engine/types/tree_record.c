@@ -63,7 +63,9 @@ tree_record_count(enum value_type type, struct slice elements)
 
 	if (!type_layout(type)->has_records)
 		return 0;
-	while (element_take(&elements, type, &element))
+	/* Only streams have records. A constant type specializes the loop. */
+	while (elements.size > 0 &&
+	    element_take(&elements, VALUE_STREAM, &element))
 		count += tree_is_record(&element);
 	return count;
 }

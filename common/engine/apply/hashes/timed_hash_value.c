@@ -252,6 +252,8 @@ account_states(struct hash *hash, const struct field_states *states)
 		const struct field_state *before =
 		    i < states->old_count ? &states->before[i] : &absent;
 
+		if (!after->is_changed)
+			continue;
 		large->count += (uint64_t)after->is_stored - before->is_stored;
 		hash->buckets.removed_count +=
 		    before->is_stored && !after->is_stored;

@@ -229,7 +229,7 @@ an_abort_restores_the_buckets_that_its_batch_wrote_before(void)
 {
 	struct reply_command result;
 	struct element element;
-	struct packed fields;
+	struct packed fields = {0};
 	unsigned count = 0;
 
 	start();

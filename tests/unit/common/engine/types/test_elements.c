@@ -247,7 +247,7 @@ each_is_popped_as_often_as_others(void)
 		struct elements_edit edit;
 		struct buffer list = {0};
 		struct key key = {0};
-		struct packed popped;
+		struct packed popped = {0};
 		struct element element;
 
 		RUN(&key, ELEMENTS_PUT, VALUE_SET, &edit, "0", "", "1", "", "2",

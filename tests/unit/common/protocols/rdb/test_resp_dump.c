@@ -356,7 +356,7 @@ show(struct slice list, struct arena *memory, struct buffer *out,
     struct slice *value)
 {
 	struct element element;
-	struct packed packed;
+	struct packed packed = {0};
 
 	CU_ASSERT_TRUE_FATAL(elements_check(list));
 	CU_ASSERT_EQUAL(elements_mutation_op(list), ELEMENTS_REPLACE);

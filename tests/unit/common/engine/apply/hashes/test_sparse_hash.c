@@ -292,7 +292,7 @@ send_with_pop(uint32_t count)
 	struct reply_cursor cursor;
 	struct reply_group group = {0};
 	struct element element;
-	struct packed fields;
+	struct packed fields = {0};
 	struct reply reply;
 
 	elements_pop(&mutation, VALUE_HASH, count, rng_next(&rng));

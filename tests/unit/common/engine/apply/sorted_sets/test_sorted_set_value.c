@@ -150,7 +150,7 @@ static void
 take_some(bool is_last)
 {
 	struct packed taken = {0};
-	struct element element;
+	struct element element = {0};
 	uint32_t number = 0;
 
 	begin(ORDERED_TAKE, is_last ? TAKE_LAST : 0, 5, 0);
