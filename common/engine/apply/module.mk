@@ -8,7 +8,8 @@ $(call library,common/engine/apply,\
     collections/removed_elements.c \
     commands/look_ahead.c commands/step.c commands/step_ownership.c \
     commands/step_query.c \
-    hashes/bucket_merge.c hashes/bucket_resize.c hashes/bucket_search.c \
+    hashes/bucket_merge.c hashes/bucket_order.c hashes/bucket_resize.c \
+    hashes/bucket_search.c \
     hashes/deadline_index.c hashes/field_edit.c hashes/hash_value.c \
     hashes/large_buckets.c hashes/sparse_hash.c hashes/timed_hash_value.c \
     lists/list_search.c lists/list_value.c \
@@ -25,7 +26,7 @@ $(call unit_tests,common/engine/apply,\
     common/engine/quota tests/support/apply)
 $(call unit_tests,common/engine/apply,\
     test_raw_mutations test_write_limits \
-    hashes/test_bucket_cuts hashes/test_sparse_hash,\
+    hashes/test_bucket_cuts hashes/test_bucket_order hashes/test_sparse_hash,\
     common/engine/reader tests/support/memory)
 $(call unit_tests,common/engine/apply,\
     test_apply test_apply_limits test_commands test_deferred_edits \

@@ -1,10 +1,9 @@
 #include "common/engine/types/sorted_set.h"
 
-#include <stdlib.h>
-
 #include <math.h>
 
 #include "common/base/arithmetic.h"
+#include "common/base/sort.h"
 #include "common/engine/types/mutation_growth.h"
 #include "common/engine/types/type_encoding.h"
 
@@ -17,8 +16,7 @@ compare_sorted(const void *a, const void *b)
 void
 sorted_set_sort(struct element *elements, size_t count)
 {
-	if (count > 1)
-		qsort(elements, count, sizeof(*elements), compare_sorted);
+	sort_if_needed(elements, count, sizeof(*elements), compare_sorted);
 }
 
 static void

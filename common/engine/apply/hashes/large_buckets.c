@@ -1,13 +1,13 @@
 #include "common/engine/apply/hashes/large_buckets.h"
 
-#include <stdlib.h>
-
 #include "common/base/arena_mark.h"
 #include "common/base/arithmetic.h"
+#include "common/base/mem.h"
 #include "common/codec/append.h"
 #include "common/base/limits.h"
 #include "common/engine/types/hash_fields.h"
 #include "common/engine/types/members.h"
+#include "common/engine/apply/hashes/bucket_order.h"
 #include "common/engine/apply/hashes/bucket_resize.h"
 #include "common/engine/apply/evaluate.h"
 #include "common/engine/apply/collections/large_nodes.h"
@@ -347,17 +347,6 @@ large_buckets_change_one(struct bucket_change *change, uint32_t bucket,
 	return STATUS_OK;
 }
 
-static int
-compare_sorted(const void *a, const void *b)
-{
-	const struct bucket_element *x = a;
-	const struct bucket_element *y = b;
-
-	if (x->bucket != y->bucket)
-		return x->bucket < y->bucket ? -1 : 1;
-	return x->number < y->number ? -1 : x->number > y->number;
-}
-
 struct bucket_element *
 large_buckets_sort(
     const struct bucket_change *change, struct packed rest, uint32_t *count)
@@ -365,16 +354,25 @@ large_buckets_sort(
 	struct packed named = rest;
 	struct element element;
 	struct bucket_element *sorted;
+	struct bucket_place *places;
+	struct element *elements;
 
 	for (*count = 0; packed_next(&named, &element); ++*count)
 		continue;
 	sorted = arena_new(
 	    change->step->memory, (*count + (size_t)1) * sizeof(*sorted));
-	for (uint32_t i = 0; packed_next(&rest, &element); i++)
+	elements = mem_resize(
+	    NULL, (*count + (size_t)1) * (sizeof(*elements) + sizeof(*places)));
+	places = (struct bucket_place *)(elements + *count);
+	for (uint32_t i = 0; i < *count && packed_next(&rest, &elements[i]);
+	     i++)
+		places[i] = (struct bucket_place){
+		    large_bucket_of(&change->large, elements[i].member), i};
+	bucket_order_sort(places, *count);
+	for (uint32_t i = 0; i < *count; i++)
 		sorted[i] = (struct bucket_element){
-		    large_bucket_of(&change->large, element.member), i,
-		    element};
-	qsort(sorted, *count, sizeof(*sorted), compare_sorted);
+		    places[i].bucket, elements[places[i].number]};
+	mem_free(elements);
 	return sorted;
 }
 

@@ -60,7 +60,6 @@ struct slice bucket_row_encode(const struct bucket_change *change,
 /* An element of a list, and where it belongs. */
 struct bucket_element {
 	uint32_t bucket;
-	uint32_t number; /* in the list */
 	struct element element;
 };
 

@@ -1,10 +1,9 @@
 #include "common/engine/apply/sorted_sets/member_scores.h"
 
-#include <stdlib.h>
-
 #include "common/base/check.h"
 #include "common/engine/types/sorted_set.h"
 #include "common/engine/apply/hashes/bucket_merge.h"
+#include "common/engine/apply/hashes/bucket_order.h"
 #include "common/engine/apply/hashes/bucket_resize.h"
 #include "common/engine/apply/evaluate.h"
 #include "common/engine/apply/collections/large_nodes.h"
@@ -63,33 +62,24 @@ note_scores(struct member_scores *scores, const struct packed *elements,
 	}
 }
 
-static int
-compare_buckets(const void *a, const void *b)
-{
-	const struct member_score *x = *(struct member_score *const *)a;
-	const struct member_score *y = *(struct member_score *const *)b;
-
-	if (x->bucket != y->bucket)
-		return x->bucket < y->bucket ? -1 : 1;
-	return x < y ? -1 : x > y;
-}
-
 /* Sets scores->sorted. */
 static void
 sort(const struct ordered *value, struct member_scores *scores)
 {
 	const struct large *large = &value->large;
 	uint32_t count = scores->members.count;
+	struct bucket_place *places =
+	    arena_new(value->step->memory, count * sizeof(*places));
 
 	for (uint32_t i = 0; i < count; i++) {
 		struct member_score *member = &scores->list[i];
 
 		member->bucket = large_bucket_of(large, member->member);
-		scores->sorted[i] = member;
+		places[i] = (struct bucket_place){member->bucket, i};
 	}
-	if (count > 1)
-		qsort(scores->sorted, count, sizeof(struct member_score *),
-		    compare_buckets);
+	bucket_order_sort(places, count);
+	for (uint32_t i = 0; i < count; i++)
+		scores->sorted[i] = &scores->list[places[i].number];
 }
 
 static enum status

@@ -1,8 +1,7 @@
 #include "common/engine/apply/sorted_sets/sorted_set_edits.h"
 
-#include <stdlib.h>
-
 #include "common/base/arithmetic.h"
+#include "common/base/sort.h"
 #include "common/engine/types/sorted_set.h"
 #include "common/engine/types/tree_path.h"
 #include "common/engine/apply/apply_store.h"
@@ -74,7 +73,7 @@ edits_of(struct ordered *value, const struct member_scores *scores)
 		edits.list[0] = edits.list[1];
 		edits.list[1] = first;
 	} else if (edits.count > 2) {
-		qsort(edits.list, edits.count, sizeof(*edits.list),
+		sort_if_needed(edits.list, edits.count, sizeof(*edits.list),
 		    compare_edits);
 	}
 	return edits;

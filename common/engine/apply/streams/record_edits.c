@@ -1,9 +1,8 @@
 #include "common/engine/apply/streams/record_edits.h"
 
-#include <stdlib.h>
-
 #include "common/base/array.h"
 #include "common/base/mem.h"
+#include "common/base/sort.h"
 #include "common/engine/types/record_search.h"
 
 struct record_edit {
@@ -82,8 +81,7 @@ sort_edits(struct record_edits *edits)
 
 	for (size_t i = 0; i < edits->count; i++)
 		list[i].key = group_record_key(bytes_of(edits, &list[i]));
-	if (edits->count > 1)
-		qsort(list, edits->count, sizeof(*list), compare_edits);
+	sort_if_needed(list, edits->count, sizeof(*list), compare_edits);
 	for (size_t i = 0; i < edits->count; i++)
 		if (i + 1 == edits->count ||
 		    !slice_equal(list[i].key, list[i + 1].key))

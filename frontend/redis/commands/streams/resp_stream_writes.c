@@ -1,6 +1,5 @@
 /* The commands of the Redis protocol that change streams. */
-#include <stdlib.h>
-
+#include "common/base/sort.h"
 #include "common/codec/append.h"
 #include "common/codec/decimal.h"
 #include "common/engine/command/reply.h"
@@ -235,8 +234,8 @@ resp_append_stream_ids(const struct resp_call *call, uint32_t first,
 		stream_entry_append(mutation, id, SLICE_EMPTY);
 	}
 	if (sorts)
-		qsort(mutation->data + mutation->start + start, end - first,
-		    1 + STREAM_ID_BYTES, compare_encoded_ids);
+		sort_if_needed(mutation->data + mutation->start + start,
+		    end - first, 1 + STREAM_ID_BYTES, compare_encoded_ids);
 }
 
 /* An invalid ID is an error only if the stream exists. */
