@@ -19,11 +19,11 @@
 #define BYTES_PER_SLOT 256U
 
 /* Decoding a path costs about as much as two searches without the cache. */
-#define UNCACHED_READS 2U
+#define UNCACHED_SEARCHES 2U
 #define STATE_SLOTS 256U
 
 struct node {
-	uint64_t version; /* of its sorted set */
+	uint64_t version; /* of its collection */
 	uint64_t valid_sequence; /* of metadata with which it is current */
 	uint64_t sequence; /* of its own entry */
 	uint32_t number;
@@ -35,7 +35,7 @@ struct node {
 /* A state that was read recently. */
 struct state {
 	uint64_t sequence;
-	unsigned read_count;
+	unsigned search_count;
 };
 
 struct node_cache {
@@ -122,7 +122,7 @@ spread(uint64_t number, size_t count)
 }
 
 bool
-node_cache_admits(const struct cached_tree *tree)
+node_cache_admits(const struct cached_tree *tree, unsigned search_count)
 {
 	struct node_cache *cache = tree->cache;
 	struct state *state =
@@ -133,10 +133,10 @@ node_cache_admits(const struct cached_tree *tree)
 		return false;
 	if (state->sequence != tree->sequence)
 		*state = (struct state){.sequence = tree->sequence};
-	if (state->read_count < UNCACHED_READS) {
-		state->read_count++;
+	if (state->search_count <= UNCACHED_SEARCHES)
+		state->search_count += search_count;
+	if (state->search_count <= UNCACHED_SEARCHES)
 		return false;
-	}
 	if (UNLIKELY(cache->slots == NULL)) {
 		cache->slot_count = cache->bytes_max / BYTES_PER_SLOT;
 		cache->slots =
@@ -148,15 +148,17 @@ node_cache_admits(const struct cached_tree *tree)
 
 /* Returns a node without its identity; NULL if the row cannot be kept. */
 static struct node *
-decode(struct node_cache *cache, struct slice row, uint32_t level)
+decode(const struct cached_tree *tree, struct slice row, uint32_t level)
 {
+	struct node_cache *cache = tree->cache;
 	struct tree_item items[ITEMS_MAX];
 	struct tree_node opened = {.row = row};
 	struct node *node;
 	size_t size;
 
 	if (row.size <= ROW_BYTES_MAX)
-		opened.count = tree_node_decode(row, level, items, ITEMS_MAX);
+		opened.count = tree_node_decode(
+		    tree->large->type, row, level, items, ITEMS_MAX);
 	size = node_bytes(&opened);
 	/* The table takes less than the other half. */
 	if (opened.count == 0 || size > cache->bytes_max / 2)
@@ -198,7 +200,7 @@ read_node(const struct cached_tree *tree, const struct node *wanted,
 		    err, STATUS_CORRUPT, "some elements of the value are lost");
 	*sequence = entry.sequence;
 	return tree_node_open(
-	    entry.value, VALUE_SORTED_SET, wanted->level, row, err);
+	    entry.value, tree->large->type, wanted->level, row, err);
 }
 
 static bool
@@ -222,7 +224,7 @@ load(const struct cached_tree *tree, const struct node *wanted,
 		struct node *node;
 
 		drop(tree->cache, slot);
-		node = decode(tree->cache, out->row, wanted->level);
+		node = decode(tree, out->row, wanted->level);
 		if (node == NULL)
 			return STATUS_OK;
 		node->version = wanted->version;

@@ -1,6 +1,6 @@
 /*
- * node_cache - decoded nodes of large sorted sets, which spare a search its
- * lookups and its linear scans (README.md, "Decoded nodes").
+ * node_cache - decoded nodes of large trees, which spare a search its lookups
+ * and its linear scans (README.md, "Decoded nodes").
  *
  * Failure    Errors of the store pass through, and nothing is kept of them.
  * Ownership  An opened node is borrowed until the next call.
@@ -23,7 +23,7 @@ struct large;
 struct node_cache;
 struct tcp_store;
 
-/* One committed state of a sorted set. */
+/* One committed state of a list, a sorted set or a stream. */
 struct cached_tree {
 	struct node_cache *cache;
 	const struct tcp_store *store;
@@ -48,8 +48,8 @@ size_t node_cache_bytes(const struct node_cache *cache);
  */
 bool node_cache_enter(struct node_cache *cache, uint64_t epoch);
 
-/* Counts a read of the state. Returns true if it should use the cache. */
-bool node_cache_admits(const struct cached_tree *tree);
+/* Counts searches of the state. Returns true if they should use the cache. */
+bool node_cache_admits(const struct cached_tree *tree, unsigned search_count);
 
 /* The open() of struct tree_cache, with a cached_tree as its context. */
 enum status node_cache_open(void *context, uint32_t number, uint32_t level,

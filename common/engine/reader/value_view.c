@@ -409,17 +409,17 @@ value_tree_open(struct value_tree *value)
 }
 
 void
-value_tree_use_cache(struct value_tree *value)
+value_tree_use_cache(struct value_tree *value, unsigned search_count)
 {
 	const struct value_view *view = &value->view;
 	const struct tcp_store *store = view->buckets.store;
 
-	if (!view->is_large || view->type != VALUE_SORTED_SET ||
-	    store->nodes == NULL)
+	if (!view->is_large || store->nodes == NULL)
 		return;
 	value->cached = (struct cached_tree){store->nodes(store->context),
 	    store, &view->buckets.large, view->sequence};
-	if (value->cached.cache == NULL || !node_cache_admits(&value->cached))
+	if (value->cached.cache == NULL ||
+	    !node_cache_admits(&value->cached, search_count))
 		return;
 	value->cache = (struct tree_cache){&value->cached, node_cache_open};
 	value->tree.cache = &value->cache;

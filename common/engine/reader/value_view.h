@@ -182,9 +182,9 @@ const struct tree *value_tree_open(struct value_tree *value);
 
 /*
  * Lets the searches of an open tree use the store's decoded nodes, if that
- * pays. They must be done before the reader is refreshed.
+ * pays for at least so many. They must be done before the reader is refreshed.
  */
-void value_tree_use_cache(struct value_tree *value);
+void value_tree_use_cache(struct value_tree *value, unsigned search_count);
 
 /*
  * Looks up a key and opens its tree, which blocks on the disk. The tree is

@@ -1,5 +1,6 @@
 #include "common/engine/types/record_search.h"
 
+#include "common/base/text.h"
 #include "common/engine/types/stream_child.h"
 #include "common/engine/types/tree_editor.h"
 
@@ -77,6 +78,34 @@ decode_child(struct slice row, struct slice *record)
 	return size;
 }
 
+/* Entries, and their separator keys, precede every record. */
+static inline bool
+is_after(struct slice bound, struct slice key, bool is_prefix)
+{
+	return bound.size > 0 && compare_record(bound, key, is_prefix) > 0;
+}
+
+/* Returns the children from the key's own on. Adds the others to *rank. */
+static inline struct slice
+skip_to_key(const struct tree_node *node, struct slice key, bool is_prefix,
+    uint64_t *rank)
+{
+	const struct tree_item *item = node->items;
+
+	if (item == NULL)
+		return node->row;
+	for (uint32_t left = node->count; left > 1; left -= left / 2) {
+		struct slice bound;
+
+		(void)decode_child(
+		    text_behind(node->row, item[left / 2].offset), &bound);
+		if (!is_after(bound, key, is_prefix))
+			item += left / 2;
+	}
+	*rank += item->rank;
+	return text_behind(node->row, item->offset);
+}
+
 /*
  * Chooses the child of step->row to which a key belongs. If another follows,
  * *limit gets its record. Returns false if the row is malformed.
@@ -100,9 +129,7 @@ choose_child(struct tree_step *step, struct slice key, bool is_prefix,
 
 		if (size == 0)
 			return false;
-		/* Entries, and their separator keys, precede every record. */
-		if (record.size > 0 &&
-		    compare_record(record, key, is_prefix) > 0) {
+		if (is_after(record, key, is_prefix)) {
 			*limit = record;
 			break;
 		}
@@ -153,13 +180,16 @@ search_tree(const struct tree *tree, struct slice key, bool is_prefix,
     struct tree_path *path, struct record_position *out, struct error *err)
 {
 	struct slice limit = SLICE_EMPTY;
-	struct slice row = tree->root;
+	struct tree_node node = {.row = tree->root};
 
 	*out = (struct record_position){0};
 	if (tree->level > TREE_LEVEL_MAX)
 		return fail(err);
+	if (path == NULL && tree_open_root(tree, &node, err) != STATUS_OK)
+		return err->code;
 	for (uint32_t level = tree->level; level-- > 0;) {
-		struct tree_step step = {.row = row};
+		struct tree_step step = {
+		    .row = skip_to_key(&node, key, is_prefix, &out->first)};
 		struct tree_child child;
 
 		if (!choose_child(&step, key, is_prefix, &limit))
@@ -168,20 +198,20 @@ search_tree(const struct tree *tree, struct slice key, bool is_prefix,
 		child.number = tree_step_number(&step);
 		if (path != NULL)
 			path->steps[level] = step;
-		if ((path != NULL ? tree_open_for_edit(
-					tree, child.number, level, &row, err)
-				  : tree_open_child(tree, &child, level, &row,
-					err)) != STATUS_OK)
+		if ((path != NULL ? tree_open_for_edit(tree, child.number,
+					level, &node.row, err)
+				  : tree_open_node(tree, &child, level, true,
+					&node, err)) != STATUS_OK)
 			return err->code;
 	}
 	if (path != NULL) {
-		path->leaf = row;
+		path->leaf = node.row;
 		path->first = out->first;
 		path->has_limit = limit.size > 0;
 		path->limit = (struct element){.value = limit};
 	}
 	out->rank = out->first;
-	out->rest = row;
+	out->rest = node.row;
 	return search_leaf(tree, key, is_prefix, out, err);
 }
 

@@ -10,8 +10,8 @@
 #define FEW 256
 
 /*
- * Only the leaves within this many elements of an end go through the cache.
- * Others are seldom read again.
+ * Only the leaves with records, or within this many elements of an end, go
+ * through the cache. Others are seldom read again.
  */
 #define OUTER_ELEMENTS 128u
 
@@ -93,9 +93,9 @@ tree_open_child(const struct tree *tree, const struct tree_child *child,
 	return tree_node_open(node, tree->type, level, out, err);
 }
 
-uint32_t
-tree_node_decode(struct slice row, uint32_t level, struct tree_item *items,
-    uint32_t count_max)
+static inline uint32_t
+decode_items(enum value_type type, struct slice row, uint32_t level,
+    struct tree_item *items, uint32_t count_max)
 {
 	struct tree_child child = {.count = 1};
 	struct slice rest = row;
@@ -106,34 +106,21 @@ tree_node_decode(struct slice row, uint32_t level, struct tree_item *items,
 			return 0;
 		items[count++] = (struct tree_item){
 		    (uint32_t)(rest.data - row.data), (uint32_t)rank};
-		if (level > 0
-			? !tree_child_take(&rest, VALUE_SORTED_SET, &child)
-			: !element_take(&rest, VALUE_SORTED_SET, &child.bound))
+		if (level > 0 ? !tree_child_take(&rest, type, &child)
+			      : !element_take(&rest, type, &child.bound))
 			return 0;
 	}
 	return count;
 }
 
-static inline enum status
-open_root(const struct tree *tree, struct tree_node *out, struct error *err)
+uint32_t
+tree_node_decode(enum value_type type, struct slice row, uint32_t level,
+    struct tree_item *items, uint32_t count_max)
 {
-	*out = (struct tree_node){.row = tree->root};
-	return tree->cache == NULL
-	    ? STATUS_OK
-	    : tree->cache->open(tree->cache->context, TREE_ROOT_NUMBER,
-		  tree->level, out, err);
-}
-
-/* `is_outer`: if the child is a leaf, it is near an end of the tree. */
-static inline enum status
-open_node(const struct tree *tree, const struct tree_child *child,
-    uint32_t level, bool is_outer, struct tree_node *out, struct error *err)
-{
-	if (tree->cache != NULL && (level > 0 || is_outer))
-		return tree->cache->open(
-		    tree->cache->context, child->number, level, out, err);
-	out->items = NULL;
-	return tree_open_child(tree, child, level, &out->row, err);
+	/* A constant type lets the compiler specialize the loop. */
+	return type == VALUE_SORTED_SET
+	    ? decode_items(VALUE_SORTED_SET, row, level, items, count_max)
+	    : decode_items(type, row, level, items, count_max);
 }
 
 /* Finding */
@@ -172,11 +159,39 @@ pass_elements(enum value_type type, struct slice row,
 	return true;
 }
 
+/*
+ * Returns the children from the target's own on, and adds the counts of the
+ * others to *rank. The members of a sorted set need not be in order, so no
+ * binary search is possible for them alone.
+ */
+static inline struct slice
+skip_to_target(enum value_type type, const struct tree_node *node,
+    const struct tree_target *target, uint64_t *rank)
+{
+	const struct tree_item *item = node->items;
+
+	if (item == NULL ||
+	    (type == VALUE_SORTED_SET && target->order == TREE_BY_MEMBER))
+		return node->row;
+	for (uint32_t left = node->count; left > 1; left -= left / 2) {
+		struct slice rest =
+		    text_behind(node->row, item[left / 2].offset);
+		struct tree_child child;
+
+		if (tree_child_take(&rest, type, &child) &&
+		    is_before(target, &child.bound))
+			item += left / 2;
+	}
+	*rank += item->rank;
+	return text_behind(node->row, item->offset);
+}
+
 /* Adds the counts of the children before the target. *out is its child. */
 static inline bool
-pass_children(enum value_type type, struct slice row,
+pass_children(enum value_type type, const struct tree_node *node,
     const struct tree_target *target, uint64_t *rank, struct tree_child *out)
 {
+	struct slice row = skip_to_target(type, node, target, rank);
 	struct tree_child next;
 
 	if (!tree_child_take(&row, type, out))
@@ -191,32 +206,6 @@ pass_children(enum value_type type, struct slice row,
 		out->count = next.count;
 	}
 	return true;
-}
-
-/*
- * Returns the children from the target's own on, and adds the counts of the
- * others to *rank. Members alone need not be in order, so no binary search is
- * possible for them.
- */
-static inline struct slice
-skip_to_target(const struct tree_node *node, const struct tree_target *target,
-    uint64_t *rank)
-{
-	const struct tree_item *item = node->items;
-
-	if (item == NULL || target->order == TREE_BY_MEMBER)
-		return node->row;
-	for (uint32_t left = node->count; left > 1; left -= left / 2) {
-		struct slice rest =
-		    text_behind(node->row, item[left / 2].offset);
-		struct tree_child child;
-
-		if (tree_child_take(&rest, VALUE_SORTED_SET, &child) &&
-		    is_before(target, &child.bound))
-			item += left / 2;
-	}
-	*rank += item->rank;
-	return text_behind(node->row, item->offset);
 }
 
 /* Returns the items from the one that has a rank on, and adjusts the rank. */
@@ -243,19 +232,18 @@ tree_find(const struct tree *tree, const struct tree_target *target,
 	struct tree_node node;
 	uint64_t rank = 0;
 
-	if (open_root(tree, &node, err) != STATUS_OK)
+	if (tree_open_root(tree, &node, err) != STATUS_OK)
 		return err->code;
 	for (uint32_t level = tree->level; level > 0; level--) {
-		struct slice row = skip_to_target(&node, target, &rank);
 		struct tree_child child;
 
 		if (is_set ? !pass_children(
-				 VALUE_SORTED_SET, row, target, &rank, &child)
+				 VALUE_SORTED_SET, &node, target, &rank, &child)
 			   : !pass_children(
-				 tree->type, row, target, &rank, &child))
+				 tree->type, &node, target, &rank, &child))
 			return tree_fail(err);
-		if (open_node(tree, &child, level - 1, false, &node, err) !=
-		    STATUS_OK)
+		if (tree_open_node(tree, &child, level - 1, false, &node,
+			err) != STATUS_OK)
 			return err->code;
 	}
 	out->first = rank;
@@ -327,20 +315,22 @@ static enum status
 find_leaf(const struct tree *tree, struct slice *row, uint64_t *rank,
     struct error *err)
 {
-	bool is_outer =
-	    *rank < OUTER_ELEMENTS || tree->count - *rank <= OUTER_ELEMENTS;
+	bool is_hot = *rank < OUTER_ELEMENTS ||
+	    tree_inner_count(tree) - *rank <=
+		OUTER_ELEMENTS + tree->record_count;
 	struct tree_node node;
 	struct tree_end leaf;
 
 	if (*rank + 1 == tree_inner_count(tree) && tree->level > 0 &&
-	    !has_element_keys(tree->type) && !tree->has_records) {
+	    !has_element_keys(tree->type) && !tree->has_records &&
+	    tree->cache == NULL) {
 		if (tree_outer_leaf(tree, true, &leaf, err) != STATUS_OK)
 			return err->code;
 		*row = leaf.row;
 		*rank = leaf.count - 1;
 		return STATUS_OK;
 	}
-	if (open_root(tree, &node, err) != STATUS_OK)
+	if (tree_open_root(tree, &node, err) != STATUS_OK)
 		return err->code;
 	for (uint32_t level = tree->level; level > 0; level--) {
 		struct slice children = skip_to_rank(&node, rank);
@@ -354,8 +344,8 @@ find_leaf(const struct tree *tree, struct slice *row, uint64_t *rank,
 			? !find_child(VALUE_SORTED_SET, children, rank, &child)
 			: !find_child(tree->type, children, rank, &child))
 			return tree_fail(err);
-		if (open_node(tree, &child, level - 1, is_outer, &node, err) !=
-		    STATUS_OK)
+		if (tree_open_node(tree, &child, level - 1, is_hot, &node,
+			err) != STATUS_OK)
 			return err->code;
 	}
 	*row = skip_to_rank(&node, rank);
@@ -543,6 +533,21 @@ visit_leaf(
 static enum status visit_children(struct visit *visit, struct slice row,
     uint32_t level, uint64_t first, struct error *err);
 
+/* Returns a node's children from the range's first on, and adjusts *first. */
+static struct slice
+skip_to_range(
+    const struct visit *visit, const struct tree_node *node, uint64_t *first)
+{
+	uint64_t rank = visit->range.from - *first;
+	struct slice row;
+
+	if (visit->range.from <= *first)
+		return node->row;
+	row = skip_to_rank(node, &rank);
+	*first = visit->range.from - rank;
+	return row;
+}
+
 /* Visits the part of the range in a child that begins at this rank. */
 static enum status
 visit_child(struct visit *visit, const struct tree_child *child, uint32_t level,
@@ -550,14 +555,15 @@ visit_child(struct visit *visit, const struct tree_child *child, uint32_t level,
 {
 	struct buffer copy = {0};
 	enum status status;
-	struct slice row;
+	struct tree_node node;
 
-	if (tree_open_child(visit->tree, child, level, &row, err) != STATUS_OK)
+	if (tree_open_node(visit->tree, child, level, false, &node, err) !=
+	    STATUS_OK)
 		return err->code;
 	if (level == 0)
-		return visit_leaf(visit, row, first, err);
+		return visit_leaf(visit, node.row, first, err);
 	/* The node is borrowed until the next lookup. */
-	buffer_append_slice(&copy, row);
+	buffer_append_slice(&copy, skip_to_range(visit, &node, &first));
 	status = visit_children(visit, buffer_slice(&copy), level, first, err);
 	buffer_deinit(&copy);
 	return status;
@@ -673,13 +679,27 @@ visit_children(struct visit *visit, struct slice row, uint32_t level,
 #define PARTS 3
 
 static enum status
+visit_root(struct visit *visit, uint64_t first, struct error *err)
+{
+	const struct tree *tree = visit->tree;
+	struct tree_node root;
+	struct slice row;
+
+	if (tree_open_root(tree, &root, err) != STATUS_OK)
+		return err->code;
+	/* Unlike its copy in the cache, this outlasts other lookups. */
+	root.row = tree->root;
+	row = skip_to_range(visit, &root, &first);
+	return visit_children(visit, row, tree->level, first, err);
+}
+
+static enum status
 visit_part(struct visit *visit, int part, uint64_t first, struct error *err)
 {
 	const struct tree *tree = visit->tree;
 
 	if (part == 1 && tree->level > 0)
-		return visit_children(
-		    visit, tree->root, tree->level, first, err);
+		return visit_root(visit, first, err);
 	return visit_leaf(visit,
 	    part == 0       ? tree->first.row
 		: part == 1 ? tree->root

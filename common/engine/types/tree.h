@@ -44,7 +44,7 @@ struct tree_node {
 /* Stands for the root, which is not among the numbered nodes. */
 #define TREE_ROOT_NUMBER UINT32_MAX
 
-/* Decoded copies of the nodes of a sorted set. */
+/* Decoded copies of nodes. */
 struct tree_cache {
 	void *context;
 	/* Borrowed until the next call, or the next lookup. */
@@ -180,6 +180,30 @@ enum status
 tree_open_child(const struct tree *tree, const struct tree_child *child,
     uint32_t level, struct slice *out, struct error *err) MUST_CHECK;
 
+/* Opens the root, through the cache if the tree has one. */
+static inline MUST_CHECK enum status
+tree_open_root(
+    const struct tree *tree, struct tree_node *out, struct error *err)
+{
+	*out = (struct tree_node){.row = tree->root};
+	return tree->cache == NULL
+	    ? STATUS_OK
+	    : tree->cache->open(tree->cache->context, TREE_ROOT_NUMBER,
+		  tree->level, out, err);
+}
+
+/* Likewise for a child. A leaf goes through the cache only if `is_hot`. */
+static inline MUST_CHECK enum status
+tree_open_node(const struct tree *tree, const struct tree_child *child,
+    uint32_t level, bool is_hot, struct tree_node *out, struct error *err)
+{
+	if (tree->cache != NULL && (level > 0 || is_hot))
+		return tree->cache->open(
+		    tree->cache->context, child->number, level, out, err);
+	out->items = NULL;
+	return tree_open_child(tree, child, level, &out->row, err);
+}
+
 /* The fixed-size fields of a child, which precede its key. */
 #define TREE_CHILD_BYTES 8u
 
@@ -233,11 +257,11 @@ size_t tree_child_store(
     uint8_t *bytes, enum value_type type, const struct tree_child *child);
 
 /*
- * Sets the items of a sorted set's node of this level, and returns their count.
+ * Sets the items of a node of this level, and returns their count.
  * Returns 0 if the row is malformed, or has more than `count_max`.
  */
-uint32_t tree_node_decode(struct slice row, uint32_t level,
-    struct tree_item *items, uint32_t count_max);
+uint32_t tree_node_decode(enum value_type type, struct slice row,
+    uint32_t level, struct tree_item *items, uint32_t count_max);
 
 /* Sets `err` for a tree that cannot be read, and returns CORRUPT. */
 enum status tree_fail(struct error *err);

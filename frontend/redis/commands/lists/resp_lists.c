@@ -37,6 +37,7 @@ resp_run_lindex(struct resp_call *call)
 		index = 0;
 	else if (!resp_take_integer(call, 2, &index))
 		return ANSWER_REPLIED;
+	value_tree_use_cache(&list, 1);
 	index += index < 0 ? (int64_t)list.tree.count : 0;
 	if (index < 0 || (uint64_t)index >= list.tree.count)
 		resp_write_null(call->out, resp_protocol(call));
@@ -62,6 +63,7 @@ resp_run_lrange(struct resp_call *call)
 		return ANSWER_REPLIED;
 	if (!resp_open_ordered(call, 1, VALUE_LIST, &list))
 		return resp_unread(call);
+	value_tree_use_cache(&list, 1);
 	range = resp_span_range(span, list.tree.count);
 	resp_write_array(call->out, range.end - range.from);
 	return resp_write_range(call, &listing, &list, &range)

@@ -12,6 +12,9 @@
 #define SURPLUS_COUNT_MIN 1024
 #define SURPLUS_BYTES_MIN (8u << 20)
 
+/* One for each bound, and one to visit the members. */
+#define SEARCHES_PER_RANGE 3
+
 /* Which command it is; of each one writes, and one only reads. */
 enum form {
 	FORM_RADIUS, /* around a place */
@@ -351,6 +354,7 @@ find(struct search *search)
 	/* COUNT without an order selects the nearest. */
 	if (search->order == 0 && search->count > 0 && !search->takes_any)
 		search->order = 1;
+	value_tree_use_cache(&search->set, SEARCHES_PER_RANGE * count);
 	for (unsigned i = 0; i < count; i++) {
 		uint8_t scores[2][SCORE_BYTES];
 		const struct sorted_set_range range = {

@@ -32,7 +32,7 @@ read_answer(struct resp_call *call, const struct key_query *query,
 	if (!resp_open_ordered(call, 1, VALUE_SORTED_SET, &set->value))
 		return false;
 	if (query->kind != KEY_QUERY_SCORE)
-		value_tree_use_cache(&set->value);
+		value_tree_use_cache(&set->value, 1);
 	if (key_query_answer(query, &source, out, &err) == STATUS_OK)
 		return true;
 	/* The reply to a long range requests all its leaves at once. */

@@ -6,6 +6,9 @@
 #include "common/protocols/resp/resp_writer.h"
 #include "common/engine/reader/tcp_store.h"
 
+/* A command that reads a group goes on to search its lists or its entries. */
+#define GROUP_SEARCHES_MIN 4
+
 /* Of a key or a group in an error message. */
 #define SHOWN_BYTES_MAX 128
 #define SHOWN(name)                                                           \
@@ -49,6 +52,7 @@ resp_find_group(struct resp_call *call, uint32_t key_index, struct slice name,
 	    (struct group_record){.kind = RECORD_GROUP, .group = name};
 	if (!resp_open_stream(call, key_index, &out->stream))
 		return false;
+	value_tree_use_cache(&out->stream, GROUP_SEARCHES_MIN);
 	if (name.size <= GROUP_NAME_BYTES_MAX &&
 	    stream_groups_find(&out->stream.tree, &out->record, &found, &err) !=
 		STATUS_OK)

@@ -175,6 +175,7 @@ resp_run_xrange(struct resp_call *call)
 		resp_write_null_array(call->out, resp_protocol(call));
 		return ANSWER_REPLIED;
 	}
+	value_tree_use_cache(&stream, 1);
 	if (find_range(&stream.tree, first, last, &range, &err) != STATUS_OK) {
 		(void)resp_ordered_fail(call, 1, &err);
 		return resp_unread(call);
@@ -247,6 +248,7 @@ find_news(struct resp_call *call, uint32_t index, uint32_t id,
 	out->range = (struct tree_range){0};
 	if (!resp_open_stream(call, index, &out->stream))
 		return false;
+	value_tree_use_cache(&out->stream, 1);
 	/* + asks for the last entry, and is like $ if there is none. */
 	if (resp_is_word(text, "+")) {
 		if (find_range(tree, (struct stream_id){0}, STREAM_ID_LAST,
