@@ -17,19 +17,34 @@
 #define BUSY_WAIT_NS 2000000
 #define IDLE_WAIT_S 1
 
+/*
+ * Each request of a long poll opens a reader where the last one was closed.
+ * Remembering such positions saves it a search through the whole ring.
+ */
+#define HINT_COUNT 128U
+
+/* No record before `position` is after `sequence`. */
+struct hint {
+	uint64_t position;
+	uint64_t sequence;
+};
+
 struct feed {
 	char path[PATH_BYTES_MAX];
 	struct file *file;
 	const struct feed_page *page; /* mapped; the ring follows it */
 	const uint8_t *ring;
 	uint32_t bytes;
+	struct hint hints[HINT_COUNT];
+	unsigned last_hint;
 };
 
 struct feed_reader {
-	const struct feed *feed; /* borrowed */
+	struct feed *feed; /* borrowed */
 	uint64_t position; /* of the next record */
 	uint64_t end; /* up to which there were some */
 	uint64_t after; /* changes after this sequence are returned */
+	uint64_t passed; /* no record before `position` is after this */
 	bool has_returned_change; /* one of them */
 	struct feed_record record; /* the last one */
 	uint8_t *bytes; /* all of it; grows, as there may be many readers */
@@ -163,6 +178,26 @@ feed_wait(const struct feed *feed, uint32_t *seen)
 	*seen = atomic_load(&feed->page->wake);
 }
 
+/* Returns a position from `begin` on, before all changes after `sequence`. */
+static uint64_t
+find_hint(const struct feed *feed, uint64_t begin, uint64_t sequence)
+{
+	for (unsigned i = 0; i < HINT_COUNT; i++)
+		if (feed->hints[i].sequence <= sequence &&
+		    feed->hints[i].position > begin)
+			begin = feed->hints[i].position;
+	return begin;
+}
+
+static void
+add_hint(struct feed *feed, struct hint hint)
+{
+	if (feed->hints[feed->last_hint].position == hint.position)
+		return;
+	feed->last_hint = (feed->last_hint + 1) % HINT_COUNT;
+	feed->hints[feed->last_hint] = hint;
+}
+
 bool
 feed_reader_open(struct feed *feed, uint64_t sequence, struct feed_reader **out)
 {
@@ -183,9 +218,10 @@ feed_reader_open(struct feed *feed, uint64_t sequence, struct feed_reader **out)
 	(*out)->capacity = sizeof(struct feed_record);
 	(*out)->bytes = mem_new((*out)->capacity);
 	/* Else it is looked for: there may be many in front. */
-	(*out)->position = is_at_end && end >= begin ? end : begin;
+	(*out)->position =
+	    is_at_end && end >= begin ? end : find_hint(feed, begin, sequence);
 	(*out)->end = (*out)->position;
-	(*out)->after = sequence;
+	(*out)->after = (*out)->passed = sequence;
 	return true;
 }
 
@@ -194,6 +230,7 @@ feed_reader_close(struct feed_reader *reader)
 {
 	if (reader == NULL)
 		return;
+	add_hint(reader->feed, (struct hint){reader->position, reader->passed});
 	mem_free(reader->bytes);
 	mem_free(reader);
 }
@@ -344,7 +381,7 @@ feed_reader_next(
 			continue;
 		decode(reader, out);
 		reader->has_returned_change = true;
-		*sequence = record->sequence;
+		*sequence = reader->passed = record->sequence;
 		return FEED_CHANGE;
 	}
 }
