@@ -30,6 +30,7 @@ struct client {
 	uint64_t queued_bytes; /* ever */
 	struct buffer flights;
 	struct flight last; /* whose reply was received last */
+	uint64_t probe_id; /* of the last client_probe(); 0: none */
 	struct error failure; /* OK while the connection is good */
 	bool is_refused; /* that is why: nothing without a reply was applied */
 	bool lacks_tls; /* the server has said that it requires TLS */
@@ -141,6 +142,18 @@ client_close(struct client *client)
 	buffer_deinit(&client->input);
 	buffer_deinit(&client->flights);
 	mem_free(client);
+}
+
+size_t
+client_partial_bytes(const struct client *client)
+{
+	return buffer_size(&client->input) - client->taken_bytes;
+}
+
+bool
+client_has_failed(const struct client *client)
+{
+	return client->failure.code != STATUS_OK;
 }
 
 bool
@@ -364,7 +377,8 @@ take_reply(
 	client->lacks_tls |= out->failure.detail == FRAME_DETAIL_TLS_REQUIRED;
 	/* The refusal of a request that was not understood repeats its bits. */
 	out->opcode &= (uint8_t)~FRAME_LOCAL;
-	if (out->id != due->id || out->opcode != due->opcode) {
+	if ((out->id != due->id || out->opcode != due->opcode) &&
+	    (out->id > client->probe_id || out->opcode != FRAME_OPCODE_PING)) {
 		/* So a server refuses a stream, or a whole connection. */
 		client->is_refused =
 		    out->opcode == 0 && out->failure.status != FRAME_STATUS_OK;
@@ -427,6 +441,20 @@ client_receive(
 		return fail_flight(client, out, err);
 	buffer_consume(&client->flights, sizeof(struct flight));
 	return judge_reply(out, err);
+}
+
+void
+client_probe(struct client *client)
+{
+	const struct frame_request ping = {
+	    .opcode = FRAME_OPCODE_PING, .id = client->next_id++};
+	size_t before = buffer_size(&client->output);
+	struct error ignored;
+
+	client->probe_id = ping.id;
+	frame_request_encode(&client->output, &ping);
+	client->queued_bytes += buffer_size(&client->output) - before;
+	(void)!client_flush(client, &ignored);
 }
 
 enum status

@@ -132,6 +132,18 @@ enum status client_receive(struct client *client, struct frame_reply *out,
 enum status client_receive_event(struct client *client, uint64_t deadline_ns,
     struct frame_reply *out, struct error *err) MUST_CHECK;
 
+/*
+ * Sends a PING between such replies. client_receive_event() returns its reply
+ * too. A failure is reported by that call.
+ */
+void client_probe(struct client *client);
+
+/* Returns the size of the input that is not yet a whole reply. */
+size_t client_partial_bytes(const struct client *client);
+
+/* Returns true if the connection is broken. */
+bool client_has_failed(const struct client *client);
+
 /* The server has ended the connection, and said why: it wants none. */
 bool client_is_refused(const struct client *client);
 

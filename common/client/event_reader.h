@@ -1,14 +1,15 @@
 /*
  * event_reader - reads the changes under a prefix from one of several nodes.
  *
- * When a connection closes or is silent for too long, the next one resumes
- * after the last event that was returned, or reports the gap. Events are
+ * If a node is not current, or does not answer a ping within seconds, the
+ * reader moves to the next one. That, like the successor of a closed
+ * connection, resumes after the last event, or reports the gap. Events are
  * repeated only if the connection broke in the middle of a group: its first
  * events then arrive twice. A prefix with a whole hash tag is followed to its
  * shard.
  *
  * Failure    TIMEOUT: no event arrived in time. UNAVAILABLE: no node was
- *            reachable within the options' `timeout_ms`; `failure` has the
+ *            current within the options' `timeout_ms`; `failure` has the
  *            details of a refusal. The next call retries, after the last event.
  * Ownership  The nodes are borrowed, and used for nothing else. An event is
  *            borrowed until the next call.
@@ -37,7 +38,11 @@ struct event_reader {
 	struct slice rest; /* events that have come, and were not taken */
 	bool is_begun; /* the connection is streaming events */
 	uint64_t begun_ns; /* since when */
-	uint64_t heard_ns; /* when something last came */
+	uint64_t heard_ns; /* when events last came */
+	uint64_t alive_ns; /* when anything last came */
+	size_t partial_bytes; /* of the next reply, at that time */
+	uint64_t probed_ns; /* when a pending ping was sent; or 0 */
+	uint64_t failing_ns; /* since when nodes end the watch; or 0 */
 };
 
 /* `after`: a place that an event had; empty: from now on. Both are copied. */

@@ -176,6 +176,44 @@ a_refusal_is_told_whenever_it_comes(void)
 	fixture_deinit(&fixture);
 }
 
+static bool
+run_stale(struct memory_watch *watch, const struct frame_request *request,
+    struct buffer *out)
+{
+	struct frame_failure failure = {.status = FRAME_STATUS_UNAVAILABLE,
+	    .text = slice_of_string("cut off")};
+
+	tell(out, request, FRAME_EVENT_PLACE, "", "h-2");
+	frame_reply_failure(out, FRAME_OPCODE_WATCH, request->id, &failure);
+	return true;
+}
+
+static void
+a_stale_node_is_left_for_the_next_endpoint(void)
+{
+	struct memory_watch current = {run_interrupted};
+	struct memory_watch stale = {run_stale};
+	struct fixture fixture;
+	struct fixture other;
+	struct frame_event event;
+	char endpoints[256];
+	struct error err;
+
+	fixture_init(&fixture, &stale);
+	fixture_init(&other, &current);
+	snprintf(endpoints, sizeof(endpoints), "%s,%s",
+	    memory_server_endpoint(fixture.server),
+	    memory_server_endpoint(other.server));
+	failover_deinit(&fixture.nodes);
+	failover_init(&fixture.nodes, endpoints);
+	fixture.nodes.options.timeout_ms = PATIENCE_MS;
+	EXPECT(FRAME_EVENT_PLACE, "");
+	EXPECT(FRAME_EVENT_PLACE, "");
+	EXPECT(FRAME_EVENT_DELETE, "u:b");
+	fixture_deinit(&fixture);
+	fixture_deinit(&other);
+}
+
 static void
 a_node_that_cannot_tell_is_named_so(void)
 {
@@ -220,6 +258,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(another_connection_goes_on_behind_the_last_place),
 	    SUITE_CASE(events_come_in_whatever_pieces),
 	    SUITE_CASE(a_refusal_is_told_whenever_it_comes),
+	    SUITE_CASE(a_stale_node_is_left_for_the_next_endpoint),
 	    SUITE_CASE(a_node_that_cannot_tell_is_named_so),
 	    SUITE_CASE(nobody_there_is_not_nothing_new),
 	};
