@@ -47,6 +47,7 @@ take_keys(struct kvctl *kvctl)
 	} rows[] = {
 	    {kvctl->word_count > 0 ? kvctl->words[0] : NULL, &keys->word},
 	    {options[OPTION_PREFIX], &keys->prefix},
+	    {options[OPTION_KEY], &keys->key},
 	    {options[OPTION_START], &keys->start},
 	    {options[OPTION_END], &keys->end},
 	    {options[OPTION_DELIMITER], &keys->delimiter},
@@ -74,6 +75,7 @@ keys_deinit(struct kvctl_keys *keys)
 {
 	buffer_deinit(&keys->word);
 	buffer_deinit(&keys->prefix);
+	buffer_deinit(&keys->key);
 	buffer_deinit(&keys->start);
 	buffer_deinit(&keys->end);
 	buffer_deinit(&keys->delimiter);
@@ -158,7 +160,7 @@ check_empty_values(const struct kvctl *kvctl)
 	static const enum option options[] = {OPTION_PREFIX, OPTION_END,
 	    OPTION_CLIENT, OPTION_DATA_DIR, OPTION_USER, OPTION_SECRET_FILE,
 	    OPTION_TLS_AUTHORITY, OPTION_TLS_CERTIFICATE, OPTION_TLS_KEY,
-	    OPTION_ENCODING, OPTION_DELIMITER};
+	    OPTION_ENCODING, OPTION_DELIMITER, OPTION_KEY};
 	const struct verb *verb = kvctl->verb;
 	/* The first four only read keys. delete has a message of its own. */
 	bool takes_all_keys = verb->run == kvctl_scan ||

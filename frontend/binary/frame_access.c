@@ -86,20 +86,6 @@ check_batch(const struct frame_request *request, const struct user *user,
 	return access;
 }
 
-/* A user that may scan the keys may also watch them. */
-static enum access
-check_prefix(const struct frame_request *request, const struct user *user)
-{
-	struct buffer end = {0};
-	enum access access;
-
-	buffer_append_prefix_end(&end, request->start);
-	access = rights_scan(
-	    user, request->database, request->start, buffer_slice(&end));
-	buffer_deinit(&end);
-	return access;
-}
-
 static enum access
 judge(const struct frame_request *request, const struct user *user,
     struct slice *object)
@@ -143,7 +129,8 @@ judge(const struct frame_request *request, const struct user *user,
 		    user, request->database, request->start, request->end);
 	case FRAME_OPCODE_WATCH:
 		*object = request->start;
-		return check_prefix(request, user);
+		return rights_watch(user, NULL, request->database,
+		    request->start, (request->flags & FRAME_ONE_KEY) != 0);
 	case FRAME_OPCODE_BATCH:
 		return check_batch(request, user, object);
 	default:

@@ -64,38 +64,43 @@ add_change(
 	out->database = change->database;
 }
 
+/* `place` is memory for the event. */
 static struct frame_event
-event_of(struct front *front, const struct watch_event *event,
-    char place[WATCH_CURSOR_BYTES])
+event_of(
+    struct front *front, const struct watch_event *event, struct buffer *place)
 {
-	struct frame_event out = {.kind = FRAME_EVENT_PLACE};
+	static const uint8_t kinds[] = {
+	    [WATCH_CURSOR] = FRAME_EVENT_PLACE,
+	    [WATCH_GAP] = FRAME_EVENT_GAP,
+	    [WATCH_RESET] = FRAME_EVENT_RESET,
+	    [WATCH_SYNCED] = FRAME_EVENT_SYNCED,
+	};
+	struct frame_event out = {0};
 
-	if (event->has_place) {
-		watch_cursor_format(&event->place, place);
-		out.place = slice_of_string(place);
-	}
-	if (event->kind == WATCH_GAP)
-		out.kind = FRAME_EVENT_GAP;
-	else if (event->kind == WATCH_CHANGE)
+	buffer_clear(place, SIZE_MAX);
+	if (event->has_place)
+		watch_cursor_append(place, &event->place);
+	/* Only a load has longer cursors. It resumes from an earlier one. */
+	if (buffer_size(place) <= FRAME_PLACE_BYTES_MAX)
+		out.place = buffer_slice(place);
+	if (event->kind == WATCH_CHANGE)
 		add_change(front, &event->change, &out);
+	else
+		out.kind = kinds[event->kind];
 	return out;
 }
 
-/* Ends the watch: the client or the shard has lost its right to the keys. */
 static void
-write_denial(
-    const struct frame_watch *watch, bool is_foreign, struct buffer *out)
+write_end(
+    const struct frame_watch *watch, enum watch_end end, struct buffer *out)
 {
 	struct frame_failure failure = {.status = FRAME_STATUS_FORBIDDEN,
-	    .text = slice_of_string(
-		"the permission to scan these keys was revoked")};
+	    .text = slice_of_string(watch_end_text(end))};
 
-	if (is_foreign)
-		failure = (struct frame_failure){
-		    .status = FRAME_STATUS_UNAVAILABLE,
-		    .retry_after_ms = RETRY_AFTER_MS,
-		    .text = slice_of_string("the slots of this shard have "
-					    "changed; start the watch again")};
+	if (end != WATCH_END_FORBIDDEN) {
+		failure.status = FRAME_STATUS_UNAVAILABLE;
+		failure.retry_after_ms = RETRY_AFTER_MS;
+	}
 	frame_reply_failure(out, FRAME_OPCODE_WATCH, watch->id, &failure);
 }
 
@@ -110,25 +115,26 @@ write_events(struct frame_watch *watch, bool is_reply, struct buffer *out)
 	size_t before = buffer_size(out);
 	struct watch_event event = {0};
 	struct frame_reply_list list;
-	char place[WATCH_CURSOR_BYTES];
+	struct buffer place = {0};
 	bool is_full = false;
 
 	/* Another turn than that of the last request. */
 	front->is_fresh = false;
 	frame_reply_list_begin(&list, out, FRAME_OPCODE_WATCH, watch->id);
 	while (!is_full && watcher_next(watch->watcher, &event) &&
-	    event.kind != WATCH_DENIED) {
-		struct frame_event told = event_of(front, &event, place);
+	    event.kind != WATCH_END) {
+		struct frame_event told = event_of(front, &event, &place);
 
 		frame_reply_list_add_event(&list, &told);
 		is_full = list.count == FRAME_EVENTS_MAX ||
 		    frame_reply_list_bytes(&list) >= FRAME_EVENTS_BYTES_MAX;
 	}
 	frame_reply_list_end(&list);
+	buffer_deinit(&place);
 	if (list.count == 0 && !is_reply)
 		out->end = out->start + before;
-	if (event.kind == WATCH_DENIED)
-		write_denial(watch, event.is_foreign, out);
+	if (event.kind == WATCH_END)
+		write_end(watch, event.end, out);
 	return is_full;
 }
 
@@ -138,39 +144,59 @@ on_event(void *context)
 	frame_watch_resume(context);
 }
 
-enum answer
-frame_watch_begin(struct session *session, const struct frame_request *request,
-    struct frame_watch **watch, struct buffer *out)
+/* Returns the error message, or NULL after it has created the watcher. */
+static const char *
+create_watcher(struct frame_watch *watch, const struct frame_request *request)
 {
 	struct watcher_options options = {.database = request->database,
 	    .is_everywhere = request->flags & FRAME_ALL_DATABASES,
 	    .is_local = request->is_local,
 	    .keys_only = request->flags & FRAME_KEYS_ONLY,
 	    .prefix = request->start,
-	    .on_event = on_event};
-	struct frame_failure failure = {.status = FRAME_STATUS_INVALID};
-	struct watch_cursor after;
+	    .is_key = request->flags & FRAME_ONE_KEY,
+	    .has_initial_keys = request->flags & FRAME_INITIAL_KEYS,
+	    .follows_read = request->value.size == 0,
+	    .on_event = on_event,
+	    .context = watch};
+	struct watch_cursor after = {0};
+	struct buffer next_key = {0};
+	const char *error = NULL;
 
-	if (*watch != NULL)
-		failure.text =
-		    slice_of_string("this connection already has a watch: open "
-				    "another connection");
-	else if (request->value.size > 0 &&
-	    !watch_cursor_parse(request->value, &after))
-		failure.text = slice_of_string(
-		    "invalid place: use the place of an earlier event");
-	if (failure.text.size > 0) {
-		frame_reply_failure(
-		    out, FRAME_OPCODE_WATCH, request->id, &failure);
-		return ANSWER_REPLIED;
-	}
-	*watch = mem_new(sizeof(**watch));
-	(*watch)->session = session;
-	(*watch)->id = request->id;
 	if (request->value.size > 0)
 		options.after = &after;
-	options.context = *watch;
-	(*watch)->watcher = watcher_create(session, &options);
+	if (request->value.size > 0 &&
+	    !watch_cursor_parse(request->value, &after, &next_key))
+		error = "invalid place: use the place of an earlier event";
+	else if (options.is_everywhere &&
+	    (options.is_key || options.has_initial_keys || after.is_loading))
+		error = "a watch of all databases cannot be limited to one "
+			"key, or begin with the present keys";
+	else
+		watch->watcher = watcher_create(watch->session, &options);
+	buffer_deinit(&next_key);
+	return error;
+}
+
+enum answer
+frame_watch_begin(struct session *session, const struct frame_request *request,
+    struct frame_watch **watch, struct buffer *out)
+{
+	struct frame_watch *created = mem_new(sizeof(*created));
+	const char *error;
+
+	created->session = session;
+	created->id = request->id;
+	error = *watch != NULL
+	    ? "this connection already has a watch: open another connection"
+	    : create_watcher(created, request);
+	if (error != NULL) {
+		frame_reply_failure(out, FRAME_OPCODE_WATCH, request->id,
+		    &(struct frame_failure){.status = FRAME_STATUS_INVALID,
+			.text = slice_of_string(error)});
+		frame_watch_close(created);
+		return ANSWER_REPLIED;
+	}
+	*watch = created;
 	session_listen(session, true);
 	if (write_events(*watch, true, out))
 		stream_tell_drained(session->stream);

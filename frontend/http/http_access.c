@@ -201,8 +201,9 @@ judge(struct http_call *call, const struct request *request,
 				 : http_list_range(call->list);
 		break;
 	case HTTP_RESOURCE_WATCH:
-		range = http_watch_range(call->watch);
-		break;
+		*object = http_watch_prefix(call->watch);
+		return rights_watch(user, NULL, target->database, *object,
+		    http_watch_is_key(call->watch));
 	case HTTP_RESOURCE_TRACE:
 		*object = slice_of_string("monitor");
 		return rights_trace(user);

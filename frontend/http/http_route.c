@@ -42,8 +42,11 @@ find_slot(const struct http_call *call)
 			? http_sweep_prefix(call->sweep)
 			: http_list_prefix(call->list));
 	case HTTP_RESOURCE_WATCH:
-		return http_target_prefix_slot(
-		    target, http_watch_range(call->watch).start);
+		return http_watch_is_key(call->watch) && !target->is_local
+		    ? slot_of_key(
+			  target->database, http_watch_prefix(call->watch))
+		    : http_target_prefix_slot(
+			  target, http_watch_prefix(call->watch));
 	case HTTP_RESOURCE_BROWSE:
 		return http_browse_slot(call);
 	case HTTP_RESOURCE_BRIDGED:

@@ -46,6 +46,7 @@ struct kvctl {
 	struct kvctl_keys {
 		struct buffer word; /* the first of the words */
 		struct buffer prefix;
+		struct buffer key;
 		struct buffer start; /* those of the prefix, if there is one */
 		struct buffer end;
 		struct buffer delimiter;

@@ -41,7 +41,7 @@ static void
 set_variables(const char *word, const struct frame_event *event)
 {
 	bool is_range = event->kind == FRAME_EVENT_DELETE_RANGE;
-	bool has_key = !is_range && event->kind != FRAME_EVENT_GAP;
+	bool has_key = !is_range && event->key.size > 0;
 	struct slice name = slice_of_string(word);
 	struct buffer escaped = {0};
 	struct slice text;

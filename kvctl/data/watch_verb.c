@@ -26,6 +26,8 @@ static const char *const words[] = {
     [FRAME_EVENT_DELETE] = "delete",
     [FRAME_EVENT_DELETE_RANGE] = "delete-range",
     [FRAME_EVENT_EXPIRED] = "expired",
+    [FRAME_EVENT_RESET] = "reset",
+    [FRAME_EVENT_SYNCED] = "synced",
 };
 
 struct watch {
@@ -36,6 +38,13 @@ struct watch {
 	bool is_begun; /* the first event has come */
 	uint64_t left; /* changes, before it ends */
 };
+
+static bool
+is_change(const struct frame_event *event)
+{
+	return event->kind >= FRAME_EVENT_PUT &&
+	    event->kind <= FRAME_EVENT_EXPIRED;
+}
 
 /*
  * The node omits long values. Fetching the current value is enough, since the
@@ -110,7 +119,7 @@ static void
 print_line(const struct frame_event *event, struct slice value)
 {
 	fputs(words[event->kind], stdout);
-	if (event->kind != FRAME_EVENT_GAP) {
+	if (is_change(event)) {
 		putchar('\t');
 		output_escaped(event->key);
 	}
@@ -157,7 +166,7 @@ take(struct watch *watch, struct frame_event *event, struct error *err)
 		print_json(event);
 	else if (event->kind != FRAME_EVENT_PLACE)
 		show(watch, event);
-	if (event->kind >= FRAME_EVENT_PUT)
+	if (is_change(event))
 		watch->left--;
 	return STATUS_OK;
 }
@@ -223,15 +232,20 @@ static enum exit_code
 watch_shard(struct watch *watch, const struct kvctl *kvctl, bool is_local)
 {
 	const char *after = kvctl->arguments->options[OPTION_AFTER];
+	bool is_key = arguments_has(kvctl->arguments, OPTION_KEY);
 	struct failover *nodes = node_client_nodes(kvctl);
 	enum exit_code code;
 
 	failover_init_like(&watch->values, nodes);
 	event_reader_init(&watch->reader, nodes,
-	    buffer_slice(&kvctl->keys.prefix),
+	    buffer_slice(is_key ? &kvctl->keys.key : &kvctl->keys.prefix),
 	    slice_of_string(after != NULL ? after : ""));
 	watch->reader.database = kvctl->database;
 	watch->reader.is_local = is_local;
+	if (is_key)
+		watch->reader.flags |= FRAME_ONE_KEY;
+	if (arguments_has(kvctl->arguments, OPTION_INITIAL))
+		watch->reader.flags |= FRAME_INITIAL_KEYS;
 	code = follow(watch);
 	event_reader_deinit(&watch->reader);
 	failover_deinit(&watch->values);
@@ -257,6 +271,9 @@ kvctl_watch(const struct kvctl *kvctl)
 		return kvctl_misuse(kvctl,
 		    "--exec prints no changes, so it cannot be combined with "
 		    "-o json");
+	if (arguments_has(kvctl->arguments, OPTION_KEY) &&
+	    buffer_size(&kvctl->keys.prefix) > 0)
+		return kvctl_misuse(kvctl, "give either --key or a prefix");
 	/* This request also settles which user logs in. */
 	code = node_client_ask(kvctl, &hello, &reply);
 	if (code != EXIT_DONE)

@@ -245,9 +245,9 @@ put_placed_entry(
 		    entry->kind == ENTRY_PUT ? entry->sequence : 0;
 	if (commit->usage != NULL)
 		usage_put_system(commit->usage, entry->key);
-	store_clock_keep_moved(commit->clock,
-	    changes_put_handover(&commit->changes, entry, commit->tree));
-	return changes_put_event_classes(&commit->changes, entry, commit->tree);
+	store_clock_keep_moved(
+	    commit->clock, changes_put_handover(&commit->changes, entry));
+	return changes_put_enabling(&commit->changes, entry);
 }
 
 static void
@@ -280,9 +280,12 @@ store_pass(void *context, const struct entry *entry)
 		changes_put(&commit->changes, entry);
 }
 
-/* The entry has no deadline, so the time does not matter. */
-static void
-find_fences(struct commit *commit)
+/*
+ * Returns the sequence of a system entry, or 0 if there is none. The entry has
+ * no deadline, so the time does not matter.
+ */
+static uint64_t
+find_system_entry(struct commit *commit, const char *key)
 {
 	struct apply_key wanted = {0};
 	struct arena memory = {0};
@@ -291,12 +294,12 @@ find_fences(struct commit *commit)
 	bool found = false;
 
 	if (key_space_place(apply_spaces(commit->apply), SYSTEM_DATABASE,
-		slice_of_string(FENCES_KEY), &memory, &wanted.key)) {
+		slice_of_string(key), &memory, &wanted.key)) {
 		wanted.hash = hash64(wanted.key);
 		(void)store_get(commit, &wanted, &entry, &found, &unread);
 	}
 	arena_deinit(&memory);
-	commit->fences_sequence = found ? entry.sequence : 0;
+	return found ? entry.sequence : 0;
 }
 
 static void
@@ -306,7 +309,7 @@ store_delete_range(void *context, const struct range_tombstone *range)
 
 	tree_add_range(commit->tree, range);
 	if (UNLIKELY(commit->fences_sequence != 0))
-		find_fences(commit);
+		commit->fences_sequence = find_system_entry(commit, FENCES_KEY);
 	if (commit->index_feed.is_live)
 		index_feed_delete_range(
 		    &commit->index_feed, apply_spaces(commit->apply), range);
@@ -387,8 +390,10 @@ commit_create(const struct shard_config *config, struct tree *tree,
 	if (!is_replicated)
 		apply_allow_leaps(commit->apply);
 	keep_tombstones(commit, point->sequence);
-	find_fences(commit);
-	changes_init(&commit->changes, config, point->sequence);
+	commit->fences_sequence = find_system_entry(commit, FENCES_KEY);
+	changes_init(&commit->changes, config, tree, point->sequence);
+	if (find_system_entry(commit, WATCHED_KEY) != 0)
+		changes_start(&commit->changes, point->sequence);
 	return STATUS_OK;
 }
 
@@ -467,7 +472,7 @@ apply_next(struct commit *commit, const struct batch *batch,
 	    apply_time_ms(commit->apply, batch->stamp_ms));
 	if (commit->usage != NULL)
 		usage_begin_batch(commit->usage, batch, first_sequence);
-	/* Only keyspace events start a feed mid-batch; they need no value. */
+	/* If the feed starts mid-batch, no watcher needs those values. */
 	commit->store.ignores_passed_values =
 	    !changes_have_listeners(&commit->changes);
 	if (apply_batch(commit->apply, batch, first_sequence, &commit->store,

@@ -1,5 +1,7 @@
 #include "storaged/commit/changes.h"
 
+#include "common/base/arena.h"
+#include "common/codec/checksum.h"
 #include "common/engine/command/growth.h"
 #include "common/engine/command/key_space.h"
 #include "common/engine/feed/feed_writer.h"
@@ -18,7 +20,7 @@
 
 void
 changes_init(struct changes *changes, const struct shard_config *config,
-    uint64_t sequence)
+    struct tree *tree, uint64_t sequence)
 {
 	const struct engine_options *options = &config->options;
 	struct feed_writer_options feed = {
@@ -29,6 +31,7 @@ changes_init(struct changes *changes, const struct shard_config *config,
 	struct error err;
 
 	changes->clock = options->clock;
+	changes->tree = tree;
 	changes->log.interval_ms = LOG_INTERVAL_MS;
 	if (options->feed_bytes > 0 &&
 	    feed_writer_open(&feed, sequence, &changes->feed, &err) !=
@@ -67,9 +70,32 @@ changes_begin(struct changes *changes, const struct batch *batch,
 	changes->has_handover = false;
 }
 
+/* Finds out whether an expired key exists again, unless that needs the disk. */
+static enum change_variant
+find_expired(const struct changes *changes, uint8_t database, struct slice key)
+{
+	struct memtable_query query = {.sequence_max = UINT64_MAX};
+	enum change_variant variant = CHANGE_PLAIN;
+	struct arena memory = {0};
+	struct error ignored;
+	struct entry entry;
+	bool found;
+
+	if (key_space_place(
+		changes->spaces, database, key, &memory, &query.key)) {
+		query.hash = hash64(query.key);
+		if (tree_get_resident(changes->tree, &query, changes->now_ms,
+			&entry, &found, &ignored) == STATUS_OK)
+			variant =
+			    found ? CHANGE_KEY_REWRITTEN : CHANGE_KEY_ABSENT;
+	}
+	arena_deinit(&memory);
+	return variant;
+}
+
 /* False: it is the store's own matter. */
 static bool
-take_expired(struct change *change)
+take_expired(const struct changes *changes, struct change *change)
 {
 	struct slice name = change->value;
 
@@ -84,15 +110,21 @@ take_expired(struct change *change)
 	    .database = name.data[0],
 	    .key = slice_of(name.data + 1, name.size - 1),
 	};
+	change->variant = find_expired(changes, change->database, change->key);
 	return true;
 }
 
-/* Returns true for a key of SYSTEM_DATABASE that frontends follow. */
+/* Returns true for a change of SYSTEM_DATABASE that frontends follow. */
 static bool
-is_followed(struct slice key)
+is_followed(const struct change *change)
 {
-	return slice_equal(key, slice_of_string(CHANGE_EVENT_CLASSES_KEY)) ||
-	    slice_equal(key, slice_of_string(CHANGE_EXPIRY_GAP_KEY));
+	struct slice key = change->key;
+
+	if (slice_equal(key, slice_of_string(WATCHED_KEY)))
+		return change->kind != CHANGE_DELETE_RANGE;
+	return change->kind == CHANGE_PUT &&
+	    (slice_equal(key, slice_of_string(CHANGE_EVENT_CLASSES_KEY)) ||
+		change_is_expiry_gap(change));
 }
 
 static enum change_variant
@@ -148,9 +180,8 @@ tell(struct changes *changes, struct change *change)
 	}
 	if (change->variant == CHANGE_PLAIN)
 		change->variant = variant_of(changes);
-	if (command->database == SYSTEM_DATABASE &&
-	    !(change->kind == CHANGE_PUT && is_followed(change->key)) &&
-	    !take_expired(change))
+	if (command->database == SYSTEM_DATABASE && !is_followed(change) &&
+	    !take_expired(changes, change))
 		return;
 	change->label = changes->label;
 	if (changes->label != EVENT_LABEL_NONE &&
@@ -246,27 +277,36 @@ log_failure(struct changes *changes, uint64_t now_ms, const struct error *err)
 		    err->text);
 }
 
-bool
-changes_put_event_classes(
-    struct changes *changes, const struct entry *entry, const struct tree *tree)
+void
+changes_start(struct changes *changes, uint64_t sequence)
 {
-	struct entry classes = *entry;
-	uint64_t now_ms;
+	uint64_t now_ms = clock_monotonic_ms(changes->clock);
 	struct error err;
 
-	if (changes->feed == NULL || entry->value.size == 0 ||
-	    !slice_equal(
-		key_space_strip(changes->spaces, SYSTEM_DATABASE, entry->key),
-		slice_of_string(CHANGE_EVENT_CLASSES_KEY)))
-		return false;
-	now_ms = clock_monotonic_ms(changes->clock);
-	if (tree_is_live(tree) &&
-	    feed_writer_start(
-		changes->feed, entry->sequence - 1, now_ms, &err) != STATUS_OK)
+	if (changes->feed != NULL &&
+	    feed_writer_start(changes->feed, sequence, now_ms, &err) !=
+		STATUS_OK)
 		log_failure(changes, now_ms, &err);
-	classes.deadline_ms = tree_least_deadline(tree, changes->now_ms);
+}
+
+bool
+changes_put_enabling(struct changes *changes, const struct entry *entry)
+{
+	struct slice key =
+	    key_space_strip(changes->spaces, SYSTEM_DATABASE, entry->key);
+	bool is_mark = slice_equal(key, slice_of_string(WATCHED_KEY));
+	struct entry enabling = *entry;
+
+	if (changes->feed == NULL || entry->value.size == 0 ||
+	    (!is_mark &&
+		!slice_equal(key, slice_of_string(CHANGE_EVENT_CLASSES_KEY))))
+		return false;
+	if (is_mark || tree_is_live(changes->tree))
+		changes_start(changes, entry->sequence - 1);
+	enabling.deadline_ms =
+	    tree_least_deadline(changes->tree, changes->now_ms);
 	if (changes_have_listeners(changes))
-		changes_put(changes, &classes);
+		changes_put(changes, &enabling);
 	return true;
 }
 
@@ -281,9 +321,9 @@ find_flush_clock(const struct tree *tree)
 }
 
 uint64_t
-changes_put_handover(
-    struct changes *changes, const struct entry *entry, const struct tree *tree)
+changes_put_handover(struct changes *changes, const struct entry *entry)
 {
+	const struct tree *tree = changes->tree;
 	const struct command *command = &changes->command;
 	struct slice value = entry->value;
 	struct slot_handover handover;

@@ -30,6 +30,7 @@ struct tree;
 struct changes {
 	struct feed_writer *feed; /* owned; NULL: there is no feed */
 	const struct clock *clock; /* borrowed */
+	struct tree *tree; /* borrowed */
 	struct log_limiter log;
 	/* The current batch: */
 	const struct key_spaces *spaces;
@@ -48,8 +49,14 @@ struct changes {
 
 /* Continues after `sequence`, to which the store was recovered. */
 void changes_init(struct changes *changes, const struct shard_config *config,
-    uint64_t sequence);
+    struct tree *tree, uint64_t sequence);
 void changes_deinit(struct changes *changes);
+
+/*
+ * Starts the feed after `sequence` without waiting for a listener. A watched
+ * store does so before it replays its log, so that those changes are included.
+ */
+void changes_start(struct changes *changes, uint64_t sequence);
 
 /* Returns true if the feed has a listener. */
 bool changes_have_listeners(const struct changes *changes);
@@ -63,18 +70,18 @@ void changes_begin(struct changes *changes, const struct batch *batch,
 
 /*
  * Takes an entry of the system database. Starts the feed if the entry enables
- * keyspace events, so that no change after it is missing, and then adds the
- * entry's change. Returns false, and does nothing, for any other entry.
+ * keyspace events or marks the store as watched, so that no change after it is
+ * missing, and then adds the entry's change. Returns false, and does nothing,
+ * for any other entry.
  */
-bool changes_put_event_classes(struct changes *changes,
-    const struct entry *entry, const struct tree *tree);
+bool changes_put_enabling(struct changes *changes, const struct entry *entry);
 
 /*
  * Takes an entry of the system database, and reports RELEASE or ACQUIRE.
  * Returns the time of RELEASE if it has reported ACQUIRE, and otherwise 0.
  */
-uint64_t changes_put_handover(struct changes *changes,
-    const struct entry *entry, const struct tree *tree);
+uint64_t
+changes_put_handover(struct changes *changes, const struct entry *entry);
 
 void changes_put(struct changes *changes, const struct entry *entry);
 void changes_delete_range(

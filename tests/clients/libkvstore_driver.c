@@ -9,8 +9,8 @@
 /* The library of 0.4.0 lacks it. */
 #pragma weak kvstore_set_local
 
-/* An idle watcher gets a cursor every 15 s. */
-#define PLACES_MAX 4
+/* An idle watcher gets a cursor every 5 s. */
+#define PLACES_MAX 12
 
 static struct kvstore *store;
 static struct kvstore_batch *batch;

@@ -265,7 +265,8 @@ enum kvstore_status kvstore_cursor_close(struct kvstore_cursor *cursor);
  *     kvstore_watch_close(watcher);
  *
  * A watcher has its own connection, so the store can be used meanwhile. If the
- * connection is lost, the watcher reconnects and resumes after the last event.
+ * connection is lost, or the node hangs or is cut off from its cluster, the
+ * watcher resumes after the last event, at another endpoint if necessary.
  * A reported change is already visible to reads.
  */
 enum kvstore_event_kind {
@@ -277,8 +278,10 @@ enum kvstore_event_kind {
 	KVSTORE_EVENT_DELETE = 3,
 	/* The keys from `key` up to, without, `end`; an empty one: no bound. */
 	KVSTORE_EVENT_DELETE_RANGE = 4,
-	/* The ttl ran out. Reported only while the store tracks expiries. */
-	KVSTORE_EVENT_EXPIRED = 5
+	KVSTORE_EVENT_EXPIRED = 5, /* the ttl ran out: the key is gone */
+	/* KVSTORE_WATCH_INITIAL: clear the copy; the keys follow as puts. */
+	KVSTORE_EVENT_RESET = 6,
+	KVSTORE_EVENT_SYNCED = 7 /* the copy is complete again */
 };
 
 struct kvstore_event {
@@ -307,10 +310,20 @@ struct kvstore_event {
 struct kvstore_watcher *kvstore_watch(
     struct kvstore *store, struct kvstore_bytes prefix, const char *after);
 
+enum kvstore_watch_flag {
+	KVSTORE_WATCH_KEY = 1, /* only the key `prefix` itself */
+	/* Without `after`, and instead of a gap, deliver the present keys. */
+	KVSTORE_WATCH_INITIAL = 2
+};
+
+/* Like kvstore_watch(), with a sum of those flags. */
+struct kvstore_watcher *kvstore_watch_with(struct kvstore *store,
+    struct kvstore_bytes prefix, const char *after, unsigned flags);
+
 /*
  * Waits for the next event, which is valid until the next call. Returns
  * NOT_FOUND if none arrived within `timeout_ms`, and UNAVAILABLE if no node was
- * reachable within the time set by kvstore_set_timeout(). After any failure,
+ * current within the time set by kvstore_set_timeout(). After any failure,
  * the next call resumes after the last event.
  */
 enum kvstore_status kvstore_watch_next(struct kvstore_watcher *watcher,

@@ -24,6 +24,13 @@ struct kvstore_watcher *
 kvstore_watch(
     struct kvstore *store, struct kvstore_bytes prefix, const char *after)
 {
+	return kvstore_watch_with(store, prefix, after, 0);
+}
+
+struct kvstore_watcher *
+kvstore_watch_with(struct kvstore *store, struct kvstore_bytes prefix,
+    const char *after, unsigned flags)
+{
 	struct kvstore_watcher *watcher = mem_new(sizeof(*watcher));
 
 	watcher->store = store;
@@ -33,6 +40,10 @@ kvstore_watch(
 	watcher->database = store->database;
 	watcher->reader.database = (uint8_t)store->database;
 	watcher->reader.is_local = store->is_local;
+	if ((flags & KVSTORE_WATCH_KEY) != 0)
+		watcher->reader.flags |= FRAME_ONE_KEY;
+	if ((flags & KVSTORE_WATCH_INITIAL) != 0)
+		watcher->reader.flags |= FRAME_INITIAL_KEYS;
 	return watcher;
 }
 

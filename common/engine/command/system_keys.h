@@ -49,6 +49,8 @@
 /* A write reports an expired key, or a gap in the reports: change.h. */
 #define CHANGE_EXPIRED_KEY "expired"
 #define CHANGE_EXPIRY_GAP_KEY "expiry:gap"
+/* Exists while clients watch: frontend/core/watch/watch_mark.h. */
+#define WATCHED_KEY "watched"
 /* The keys that are read-only during migrations: fence.h. */
 #define FENCES_KEY "fences"
 /* A client has written behind an open fence, by its scope: fence.h. */

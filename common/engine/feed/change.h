@@ -27,23 +27,24 @@ enum change_kind {
 	 */
 	CHANGE_DELETE_RANGE,
 	/*
-	 * The key has expired, and has not been written since. Reported only
-	 * while there is a subscriber: frontend/core/expiry/expiries.h.
+	 * The key has expired. The variant says whether it has been written
+	 * since. Reported only on demand: frontend/core/expiry/expiries.h.
 	 */
 	CHANGE_EXPIRED,
 };
 
 /*
- * Writes of three keys of SYSTEM_DATABASE reach the feed (system_keys.h).
+ * Writes of four keys of SYSTEM_DATABASE reach the feed (system_keys.h).
  *
  * A write of CHANGE_EXPIRED_KEY becomes a CHANGE_EXPIRED. Its value names the
- * expired key: one byte for the database, then the key. The other two appear as
- * ordinary writes. CHANGE_EXPIRY_GAP_KEY announces that a CHANGE_EXPIRED may be
- * missing.
+ * expired key: one byte for the database, then the key. The other three appear
+ * as ordinary writes. CHANGE_EXPIRY_GAP_KEY announces that a CHANGE_EXPIRED may
+ * be missing.
  *
- * A write of CHANGE_EVENT_CLASSES_KEY starts the feed, unless its value is
- * empty. The deadline_ms of that change is a lower bound of the future
- * deadlines in the store: UINT64_MAX if there is none, 0 if that is not known.
+ * A write of CHANGE_EVENT_CLASSES_KEY or WATCHED_KEY starts the feed, unless
+ * its value is empty. The deadline_ms of that change is a lower bound of the
+ * future deadlines in the store: UINT64_MAX if there is none, 0 if that is not
+ * known. The deletion of WATCHED_KEY appears too.
  *
  * The handover of a move hides or reveals keys without writing them. It appears
  * as a write of SLOTS_KEY, with a value of common/engine/shard/slot_handover.h.
@@ -58,6 +59,11 @@ enum change_variant {
 	CHANGE_MOVED,
 	/* Only elements were written: the deadline stays, and is not given. */
 	CHANGE_ELEMENTS_ONLY,
+	/* An EXPIRED has one of these two, or is PLAIN if that is not known. */
+	CHANGE_KEY_ABSENT,
+	CHANGE_KEY_REWRITTEN,
+	/* Never in the feed: a PUT of a key that a watch begins with. */
+	CHANGE_PRESENT,
 };
 
 struct change {
@@ -87,6 +93,13 @@ change_is_handover(const struct change *change)
 {
 	return change->database == SYSTEM_DATABASE &&
 	    change->op == COMMAND_SLOTS;
+}
+
+static inline bool
+change_is_expiry_gap(const struct change *change)
+{
+	return change->database == SYSTEM_DATABASE &&
+	    slice_equal(change->key, slice_of_string(CHANGE_EXPIRY_GAP_KEY));
 }
 
 #endif

@@ -7,6 +7,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/engine/feed/feed_format.h"
@@ -212,7 +213,8 @@ feed_writer_start(struct feed_writer *writer, uint64_t sequence,
 		return error_wrap(err, "feed");
 	forget(writer, writer->sequence);
 	/* Writes that are applied but not yet published are not in the ring. */
-	atomic_store(&writer->page->known_after, sequence);
+	atomic_store(
+	    &writer->page->known_after, u64_max(sequence, writer->sequence));
 	writer->is_live = true;
 	atomic_store(&writer->page->is_live, 1);
 	return STATUS_OK;

@@ -164,6 +164,24 @@ check_range(const struct user *user, const char *command, unsigned database,
 }
 
 enum access
+rights_watch(const struct user *user, const char *command, unsigned database,
+    struct slice prefix, bool is_key)
+{
+	struct buffer end = {0};
+	enum access access;
+
+	if (is_key)
+		return command != NULL
+		    ? rights_read_by(user, command, database, prefix)
+		    : rights_read(user, database, prefix);
+	buffer_append_prefix_end(&end, prefix);
+	access = check_range(user, command != NULL ? command : "scan", database,
+	    (struct key_range){prefix, buffer_slice(&end)}, KEY_READ);
+	buffer_deinit(&end);
+	return access;
+}
+
+enum access
 rights_scan(const struct user *user, unsigned database, struct slice start,
     struct slice end)
 {

@@ -77,6 +77,13 @@ enum status rights_check_type(struct type_filter *filter, enum value_type type,
 enum access rights_scan(const struct user *user, unsigned database,
     struct slice start, struct slice end);
 
+/*
+ * Checks a watch of a prefix, or of one key. `command` is the Redis command
+ * that requests it. If that is NULL, the watch counts as a scan or a read.
+ */
+enum access rights_watch(const struct user *user, const char *command,
+    unsigned database, struct slice prefix, bool is_key);
+
 enum access
 rights_write(const struct user *user, const struct command *command);
 

@@ -133,6 +133,10 @@
 #define FRAME_ALL_DATABASES 0x02u
 #define FRAME_EVERY_DATABASE 255u
 
+/* Flags of WATCH: the prefix is the only key; begin with the present keys. */
+#define FRAME_ONE_KEY 0x04u
+#define FRAME_INITIAL_KEYS 0x08u
+
 /* A place in a WATCH; empty: from now on. */
 #define FRAME_PLACE_BYTES_MAX 64u
 
@@ -149,7 +153,9 @@
 #define FRAME_EVENT_DELETE 3u
 #define FRAME_EVENT_DELETE_RANGE 4u
 #define FRAME_EVENT_EXPIRED 5u
-#define FRAME_EVENT_KINDS 6u
+#define FRAME_EVENT_RESET 6u
+#define FRAME_EVENT_SYNCED 7u
+#define FRAME_EVENT_KINDS 8u
 
 /* Bits of an event. */
 #define FRAME_EVENT_HAS_VALUE 0x01u

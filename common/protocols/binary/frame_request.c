@@ -65,7 +65,9 @@ static const struct shape shapes[256] = {
     [FRAME_OPCODE_SCAN] = {HAS_LIMITS | HAS_RANGE, SCAN_FLAGS, false},
     [FRAME_OPCODE_LIST] = {HAS_LIMITS | HAS_VALUE | HAS_RANGE | HAS_PREFIX_SIZE,
 	SCAN_FLAGS, false},
-    [FRAME_OPCODE_WATCH] = {HAS_PREFIX, FRAME_KEYS_ONLY | FRAME_ALL_DATABASES,
+    [FRAME_OPCODE_WATCH] = {HAS_PREFIX,
+	FRAME_KEYS_ONLY | FRAME_ALL_DATABASES | FRAME_ONE_KEY |
+	    FRAME_INITIAL_KEYS,
 	false},
     [FRAME_OPCODE_EXPORT] = {HAS_VALUE | HAS_RANGE,
 	FRAME_ALL_DATABASES | READ_FLAGS, false},
@@ -357,6 +359,8 @@ check_prefix(const struct frame_request *request,
 	if (request->value.size > FRAME_PLACE_BYTES_MAX)
 		return refuse(
 		    FRAME_STATUS_INVALID, err, "the place is too long");
+	if ((request->flags & FRAME_ONE_KEY) != 0 && request->start.size == 0)
+		return refuse(FRAME_STATUS_KEY_SIZE, err, "the key is empty");
 	if (request->start.size <= limits->key_bytes_max)
 		return FRAME_STATUS_OK;
 	return refuse(FRAME_STATUS_KEY_SIZE, err,

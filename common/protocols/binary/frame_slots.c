@@ -23,6 +23,8 @@ find_range_slot(const struct frame_request *request, unsigned database)
 		return request->is_local ? SLOT_LOCAL : SLOT_EVERY;
 	if (request->is_local && database == 0)
 		return SLOT_LOCAL;
+	if (is_watch && (request->flags & FRAME_ONE_KEY) != 0)
+		return slot_of_key(database, request->start);
 	return is_watch ? slot_of_prefix(database, request->start)
 			: slot_of_range(database, request->start, request->end);
 }

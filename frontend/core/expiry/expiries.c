@@ -19,7 +19,9 @@
 #include "frontend/core/store/reads.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/watch/watch.h"
+#include "frontend/core/watch/watch_mark.h"
 #include "frontend/write_client/write_client.h"
+#include "frontend/write_client/write_submit.h"
 
 #define TICK_MS 50u /* between rounds */
 #define BUSY_MS 1u /* while work is left */
@@ -49,10 +51,13 @@ struct expiries {
 	struct cold_wait cold;
 	uint64_t rounds;
 	uint8_t writer[8]; /* this worker's, random */
+	/* The reasons for reporting, at the start of the round: */
+	bool has_subscribers; /* the class `x` is enabled */
+	struct watch_mark mark;
 	struct watcher *watcher; /* NULL: it does nothing */
 	struct watcher *standby; /* keeps the feed of a follower live */
 	bool has_begun; /* the watcher has returned its first event */
-	bool awaits_enabling; /* its next change is that of CONFIG SET */
+	bool awaits_enabling; /* its next change has enabled the reports */
 	struct watch_event event; /* consumed, but not yet handled */
 	bool has_event;
 	struct watch_cursor passed; /* after the handled events */
@@ -162,12 +167,16 @@ begin_rebuild(struct expiries *expiries, const struct watch_event *event)
 	expiry_moves_clear(&expiries->moves);
 }
 
-/* Events are due from the time of the CONFIG SET that made this change. */
+/* Events are due from the time of this CONFIG SET, or write of the mark. */
 static void
 follow_enabling(struct expiries *expiries, const struct change *change)
 {
 	struct expiry_rebuild *rebuild = &expiries->rebuild;
 
+	/* A leader of release 0.7.0 has ignored the earlier mark. */
+	if (!expiries->has_subscribers &&
+	    expiries->mark.kind == WATCH_MARK_RENEWED)
+		expiry_index_announce_gap(&expiries->index);
 	expiries->awaits_enabling = false;
 	expiries->reported_ms = change->time_ms;
 	expiry_rebuild_begin(rebuild, rebuild->missed_until, change->time_ms);
@@ -369,7 +378,7 @@ on_event(void *context)
 
 /* Finds the sequence right before the CONFIG SET that enabled the events. */
 static enum status
-find_enabling(struct expiries *expiries, uint64_t *out, struct error *err)
+find_config_set(struct expiries *expiries, uint64_t *out, struct error *err)
 {
 	struct key_reader *keys = &expiries->index.keys;
 	struct entry entry;
@@ -392,7 +401,22 @@ find_enabling(struct expiries *expiries, uint64_t *out, struct error *err)
 	return STATUS_OK;
 }
 
-/* Follows the feed from the stored place, or else from the CONFIG SET. */
+/* Finds the sequence right before the first write that asked for reports. */
+static enum status
+find_enabling(struct expiries *expiries, uint64_t *out, struct error *err)
+{
+	uint64_t marked = expiries->mark.sequence;
+
+	*out = UINT64_MAX;
+	if (expiries->has_subscribers &&
+	    find_config_set(expiries, out, err) != STATUS_OK)
+		return err->code;
+	if (marked != 0 && marked <= *out)
+		*out = marked - 1;
+	return STATUS_OK;
+}
+
+/* Follows the feed from the stored place, or else from that write. */
 static enum status
 start(struct expiries *expiries, struct error *err)
 {
@@ -557,6 +581,17 @@ clear(struct expiries *expiries)
 	return send(expiries, COMMAND_DELETE);
 }
 
+/* Returns true if it has submitted the deletion of the mark. */
+static bool
+delete_mark(struct expiries *expiries)
+{
+	const struct command deletion = watch_mark_deletion(&expiries->mark);
+	struct error ignored;
+
+	return write_submit_group(expiries->front->write_client, &deletion, 1,
+		   &expiries->waiter, &ignored) == STATUS_OK;
+}
+
 static enum status
 lead(struct expiries *expiries, struct error *err)
 {
@@ -587,9 +622,16 @@ run_round(struct expiries *expiries, struct error *err)
 	bool is_wanted;
 	bool is_kept;
 
-	if (event_classes_ask(front, &classes, err) != STATUS_OK)
+	if (event_classes_ask(front, &classes, err) != STATUS_OK ||
+	    watch_mark_read(&expiries->index.keys, &expiries->mark, err) !=
+		STATUS_OK)
 		return err->code;
-	is_wanted = event_classes_send(classes, EVENT_CLASS_EXPIRED);
+	if (leads && !expiries->is_gathered &&
+	    watch_mark_has_lapsed(&expiries->mark) && delete_mark(expiries))
+		return STATUS_OK;
+	expiries->has_subscribers =
+	    event_classes_send(classes, EVENT_CLASS_EXPIRED);
+	is_wanted = expiries->has_subscribers || expiries->mark.sequence != 0;
 	if (is_wanted && leads && expiries->has_run)
 		return lead(expiries, err);
 	expiries->has_run = true;

@@ -1,9 +1,10 @@
 /*
- * expiries - generates the `expired` keyspace events.
+ * expiries - reports expired keys, for keyspace events and for watches.
  *
- * The store itself does not know which key expires next. So while these events
- * are enabled (event_classes.h), one worker on the leader follows the change
- * feed, and maintains an index of deadlines with ordinary writes
+ * The store itself does not know which key expires next. So while `expired`
+ * events are enabled (event_classes.h), or the store is watched
+ * (frontend/core/watch/watch_mark.h), one worker on the leader follows the
+ * change feed, and maintains an index of deadlines with ordinary writes
  * (expiry_index.h). When a deadline has passed, it writes CHANGE_EXPIRED_KEY
  * (common/engine/feed/change.h), which appears in the feed of every node.
  *
@@ -15,14 +16,14 @@
  *
  * Other nodes only keep their feed live, so that a new leader can resume.
  *
- * CONFIG SET makes the feed of every node live, so the leader follows it from
- * that command on, however late it starts. For earlier writes, and after a gap
- * in the feed, it scans the store (expiry_rebuild.h). A move of slots is no
- * gap (expiry_moves.h).
+ * CONFIG SET or the mark makes the feed of every node live, so the leader
+ * follows it from that write on, however late it starts. For earlier writes,
+ * and after a gap in the feed, it scans the store (expiry_rebuild.h). A move of
+ * slots is no gap (expiry_moves.h).
  *
  * Failure    Failed steps are retried. If an expired key may go unreported, a
  *            write of CHANGE_EXPIRY_GAP_KEY disconnects subscribers on all
- *            nodes.
+ *            nodes, and gives watchers a gap.
  * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_CORE_EXPIRY_EXPIRIES_H

@@ -1,24 +1,18 @@
 /*
- * All watchers of a worker share one open feed, and each has its own reader in
- * it. When the feed has changes, the waiting watchers are scheduled, and a
- * timer calls their owners, each once in a round. An owner then pulls events
- * with watcher_next(), which skips the changes that the watcher did not ask
- * for. A reader that the feed has left behind reports a gap. Periodic work
- * opens the feed again after it was lost.
+ * An owner pulls events with watcher_next(), which reads the watcher's own
+ * position in the feed, and skips the changes that it did not ask for. A reader
+ * that the feed has left behind reports a gap.
  */
 #include "frontend/core/watch/watch.h"
 
-#include <inttypes.h>
 #include <stdbool.h>
 #include <stddef.h>
-#include <sys/queue.h>
 
 #include "common/base/buffer.h"
-#include "common/base/limits.h"
+#include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
-#include "common/codec/integer.h"
+#include "common/base/text.h"
 #include "common/engine/command/key_space.h"
-#include "common/engine/command/sequence_jump.h"
 #include "common/engine/feed/feed_reader.h"
 #include "common/engine/lsm/view/held_entry.h"
 #include "common/engine/lsm/view/view_reader.h"
@@ -27,315 +21,47 @@
 #include "common/engine/reader/value_view.h"
 #include "common/engine/shard/slot.h"
 #include "common/engine/shard/slot_table.h"
-#include "common/handover/state_coder.h"
 #include "common/loop/loop.h"
 #include "common/metrics/metrics.h"
-#include "common/os/path.h"
 #include "common/protocols/access/rights.h"
-#include "common/worker/settings.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/store/reads.h"
-#include "frontend/core/watch/feed_waiter.h"
+#include "frontend/core/watch/watch_hub.h"
 #include "frontend/core/worker/front.h"
 
-/* Interval for querying the cluster, and for checking for a new feed. */
-#define TICK_MS 500
-/* The store starts the feed only for a reader: poll quickly until then. */
-#define QUICK_TICK_MS 10
-#define QUICK_TICKS 100
+/* A watcher that had no event for this long is sent a heartbeat. */
+#define QUIET_MS 5000
+/* It is sent one sooner after this many changes of other keys. */
+#define QUIET_CHANGES 4096u
 
-/* A watcher that had no event for this long is sent its cursor. */
-#define QUIET_MS 15000
+/* A client's watcher ends if it cannot open the feed for this long. */
+#define OPEN_MS failure_timeout(SILENCE_OF_WORKER, 5000)
 
 /* Changes that one call may skip before it yields to other work. */
 #define STEPS_MAX 4096
 
 #define VALUE_BYTES_KEPT 4096
 
-/* The next step that a watcher waits for. */
-enum turn {
-	TURN_OWNER, /* its owner to call watcher_next() */
-	TURN_FEED, /* new changes, which call on_event */
-	TURN_NEXT, /* on_event in the next loop iteration */
-	TURN_COUNT,
-};
-
-struct watcher {
-	struct watch *watch;
-	struct session *session; /* NULL: internal, for all changes */
-	void (*on_event)(void *context);
-	void *context;
-	uint8_t database;
-	int slot; /* of its keys: watch_scope_slot() */
-	bool is_everywhere;
-	bool keys_only;
-	bool has_system_keys;
-	struct buffer prefix;
-	struct buffer end; /* upper bound of its keys; empty: none */
-	struct feed_reader *reader; /* NULL: to be opened at `place` */
-	bool has_place;
-	bool lacks_history; /* `place` is in this node's store */
-	struct watch_cursor place; /* after the last group consumed */
-	uint64_t question; /* the read barrier that covers `place` */
-	uint64_t told_ms;
-	uint64_t reported_sequence; /* of the last cursor sent */
-	bool is_in_group;
-	bool owes_place; /* after the group's sent events */
-	bool is_denied;
-	struct type_filter types; /* of its user, at the last check */
-	bool has_change; /* taken from the feed, and not yet passed */
-	struct change change;
-	struct cold_wait cold;
-	enum turn turn;
-	uint64_t round; /* in which it entered `turn` */
-	TAILQ_ENTRY(watcher) link;
-};
-
-TAILQ_HEAD(watcher_list, watcher);
-
-struct watch {
-	struct front *front;
-	struct feed_waiter *waiter; /* owns the feed; NULL: not open */
-	struct feed *feed; /* NULL: missing, or no watchers */
-	uint64_t looked_ms; /* last check that it is current */
-	struct key_reader keys;
-	struct buffer value; /* of the last event, read from the store */
-	struct watcher_list watchers[TURN_COUNT];
-	uint64_t round;
-	struct loop_timer *next; /* for TURN_NEXT */
-	struct loop_timer *tick;
-	unsigned quick_ticks; /* that are left */
-	struct log_limiter log;
-	/* In a cluster, a read barrier reveals new commits at once. */
-	struct read_permit permit;
-	uint64_t asked; /* read barriers requested */
-	uint64_t answered; /* the last one granted */
-};
-
 /* Returns the slot of the watched keys, as in slot.h. */
-static inline int
+static int
 watch_scope_slot(const struct watcher_options *options)
 {
 	if (options->is_local)
 		return SLOT_LOCAL;
-	return options->is_everywhere
-	    ? SLOT_EVERY
+	if (options->is_everywhere)
+		return SLOT_EVERY;
+	return options->is_key
+	    ? slot_of_key(options->database, options->prefix)
 	    : slot_of_prefix(options->database, options->prefix);
 }
 
 /* `table` is NULL for a store that is not a shard. */
-static inline bool
+static bool
 watch_scope_is_served(const struct slot_table *table, int slot)
 {
 	return table == NULL || table->is_whole ||
 	    (slot < 0 ? slot != SLOT_EVERY : slot_table_serves(table, slot));
-}
-
-/* Scheduling */
-
-static void
-move(struct watcher *watcher, enum turn turn)
-{
-	struct watch *watch = watcher->watch;
-
-	TAILQ_REMOVE(&watch->watchers[watcher->turn], watcher, link);
-	TAILQ_INSERT_TAIL(&watch->watchers[turn], watcher, link);
-	watcher->turn = turn;
-	watcher->round = watch->round;
-}
-
-/* Calls the scheduled watchers. Those added meanwhile run next time. */
-static void
-on_next(void *context)
-{
-	struct watch *watch = context;
-	struct watcher_list *list = &watch->watchers[TURN_NEXT];
-	struct watcher *watcher;
-
-	watch->round++;
-	while ((watcher = TAILQ_FIRST(list)) != NULL &&
-	    watcher->round < watch->round) {
-		move(watcher, TURN_OWNER);
-		watcher->on_event(watcher->context);
-	}
-	if (watcher != NULL)
-		loop_timer_start(watch->next, 0);
-}
-
-static void
-call_soon(struct watcher *watcher)
-{
-	move(watcher, TURN_NEXT);
-	if (!loop_timer_is_running(watcher->watch->next))
-		loop_timer_start(watcher->watch->next, 0);
-}
-
-static void
-wake_all(struct watch *watch)
-{
-	struct watcher *watcher;
-
-	while ((watcher = TAILQ_FIRST(&watch->watchers[TURN_FEED])) != NULL)
-		move(watcher, TURN_NEXT);
-	on_next(watch);
-}
-
-static bool
-has_watchers(const struct watch *watch)
-{
-	for (unsigned i = 0; i < TURN_COUNT; i++)
-		if (!TAILQ_EMPTY(&watch->watchers[i]))
-			return true;
-	return false;
-}
-
-/* The feed */
-
-/* Closes the feed. Watchers resume from their cursors in the next one. */
-static void
-leave_feed(struct watch *watch)
-{
-	struct watcher *watcher;
-
-	for (unsigned i = 0; i < TURN_COUNT; i++)
-		TAILQ_FOREACH(watcher, &watch->watchers[i], link) {
-			feed_reader_close(watcher->reader);
-			watcher->reader = NULL;
-			watcher->has_change = false;
-		}
-	feed_waiter_close(watch->waiter);
-	watch->waiter = NULL;
-	watch->feed = NULL;
-}
-
-static bool
-is_left(struct watch *watch)
-{
-	uint64_t now_ms = loop_now_ms(watch->front->loop);
-
-	if (now_ms - watch->looked_ms < TICK_MS)
-		return false;
-	watch->looked_ms = now_ms;
-	return !has_watchers(watch) || !feed_is_current(watch->feed);
-}
-
-static void
-on_changes(void *context)
-{
-	struct watch *watch = context;
-
-	if (is_left(watch)) {
-		leave_feed(watch);
-		watch->quick_ticks = QUICK_TICKS;
-		if (has_watchers(watch))
-			loop_timer_start(watch->tick, 0);
-	}
-	wake_all(watch);
-}
-
-static void
-open_feed(struct watch *watch)
-{
-	struct front *front = watch->front;
-	uint64_t now_ms = loop_now_ms(front->loop);
-	char folder[PATH_BYTES_MAX];
-	uint64_t suppressed;
-	struct error err;
-
-	path_join(folder, settings_string(front->settings, CONFIG_RUNTIME_DIR),
-	    "shard-0");
-	if (feed_open(folder, &watch->feed, &err) == STATUS_OK) {
-		watch->looked_ms = now_ms;
-		watch->waiter = feed_waiter_create(
-		    front->loop, watch->feed, on_changes, watch);
-	} else if (err.code != STATUS_NOT_FOUND &&
-	    log_limiter_pass(&watch->log, now_ms, &suppressed)) {
-		log_event(LOG_WARN, "feed_not_readable",
-		    "reason=\"%s\" suppressed=%" PRIu64, err.text, suppressed);
-	}
-}
-
-/* In a cluster, cursors refer to its log, and are the same on all nodes. */
-static uint64_t
-history_of(const struct watch *watch)
-{
-	struct reads *reads = watch->front->reads;
-	uint64_t history = reads == NULL ? 0 : reads_history(reads);
-
-	return history != 0 ? history : u64_load(feed_history(watch->feed));
-}
-
-static bool
-is_live(const struct watch *watch, uint64_t *sequence)
-{
-	return watch->feed != NULL && feed_is_live(watch->feed, sequence);
-}
-
-/* Periodic work */
-
-static void
-on_permit(struct read_permit *permit)
-{
-	struct watch *watch =
-	    (struct watch *)((char *)permit - offsetof(struct watch, permit));
-
-	if (permit->state == READ_GRANTED)
-		watch->answered = watch->asked;
-}
-
-static void
-ask_cluster(struct watch *watch)
-{
-	struct read_wish wish = {.consistency = CONSISTENCY_LEASE};
-	struct error ignored;
-
-	if (watch->front->reads == NULL || watch->permit.state == READ_ASKED)
-		return;
-	wish.end = wish.arrived = ++watch->asked;
-	if (reads_judge(watch->front->reads, &watch->permit, &wish, &ignored) ==
-	    READ_GOES)
-		watch->answered = watch->asked;
-}
-
-/* Returns how far the slowest watcher lags, in sequence numbers. */
-static uint64_t
-find_lag(const struct watch *watch)
-{
-	const struct watcher *watcher;
-	uint64_t sequence;
-	uint64_t lag = 0;
-
-	if (!is_live(watch, &sequence))
-		return 0;
-	for (unsigned i = 0; i < TURN_COUNT; i++)
-		TAILQ_FOREACH(watcher, &watch->watchers[i], link) {
-			uint64_t distance = sequence_distance(
-			    watcher->place.sequence, sequence);
-
-			if (watcher->reader != NULL && distance > lag)
-				lag = distance;
-		}
-	return lag;
-}
-
-static void
-on_tick(void *context)
-{
-	struct watch *watch = context;
-	uint64_t sequence;
-	bool is_quick;
-
-	metrics_set(METRIC_WATCH_LAG, 0, 0, find_lag(watch));
-	if (!has_watchers(watch))
-		return;
-	if (watch->feed == NULL)
-		open_feed(watch);
-	ask_cluster(watch);
-	is_quick = watch->quick_ticks > 0 && !is_live(watch, &sequence);
-	watch->quick_ticks -= is_quick;
-	loop_timer_start(watch->tick, is_quick ? QUICK_TICK_MS : TICK_MS);
-	wake_all(watch);
 }
 
 /* Events */
@@ -346,28 +72,57 @@ tell(struct watcher *watcher, enum watch_event_kind kind, bool has_place,
 {
 	out->kind = kind;
 	out->has_place = has_place;
-	out->place = watcher->place;
+	(void)watcher_place(watcher, &out->place);
 	watcher->owes_place = !has_place;
 	if (has_place)
 		watcher->reported_sequence = watcher->place.sequence;
 	watcher->told_ms = loop_now_ms(watcher->watch->front->loop);
-	if (kind == WATCH_GAP)
-		metrics_add(METRIC_WATCH_GAPS, 0, 0, 1);
-	else if (kind == WATCH_CHANGE && watcher->session != NULL)
+	if (kind == WATCH_CHANGE && watcher->session != NULL)
 		metrics_add(METRIC_WATCH_CHANGES, 0, 0, 1);
 	return true;
+}
+
+static bool
+report_end(struct watcher *watcher, enum watch_end end, struct watch_event *out)
+{
+	watcher->has_ended = true;
+	out->end = end;
+	return tell(watcher, WATCH_END, false, out);
+}
+
+static bool
+report_reset(struct watcher *watcher, struct watch_event *out)
+{
+	watch_load_begin(
+	    &watcher->load, buffer_slice(&watcher->prefix), SLICE_EMPTY);
+	return tell(watcher, WATCH_RESET, true, out);
+}
+
+static bool
+report_gap(struct watcher *watcher, struct watch_event *out)
+{
+	metrics_add(METRIC_WATCH_GAPS, 0, 0, 1);
+	return watcher->has_initial_keys || watcher->load.is_running
+	    ? report_reset(watcher, out)
+	    : tell(watcher, WATCH_GAP, true, out);
+}
+
+static bool
+has_passed_barrier(const struct watcher *watcher)
+{
+	return watch_quorum_has_granted(
+	    &watcher->watch->quorum, watcher->barrier);
 }
 
 /* Whether the cursor is from another node, and this one may catch up. */
 static bool
 is_ahead(struct watcher *watcher)
 {
-	struct watch *watch = watcher->watch;
-	struct front *front = watch->front;
+	struct front *front = watcher->watch->front;
 	uint64_t sequence = watcher->place.sequence;
 	struct error ignored;
 
-	if (front->reads != NULL && watch->answered < watcher->question)
+	if (!has_passed_barrier(watcher))
 		return true;
 	return front_refresh_to(front, sequence, &ignored) != STATUS_OK ||
 	    view_reader_sequence(front->reader) >= sequence;
@@ -379,6 +134,7 @@ lose_place(struct watcher *watcher)
 {
 	feed_reader_close(watcher->reader);
 	watcher->reader = NULL;
+	watcher->has_change = false;
 	watcher->place.history = 0;
 }
 
@@ -391,7 +147,7 @@ open_reader(struct watcher *watcher, uint64_t history, bool *is_gap)
 	uint64_t sequence;
 
 	*is_gap = false;
-	if (!is_live(watch, &sequence))
+	if (!watch_hub_is_live(watch, &sequence))
 		return false;
 	if (is_known &&
 	    feed_reader_open(
@@ -399,10 +155,13 @@ open_reader(struct watcher *watcher, uint64_t history, bool *is_gap)
 		return true;
 	if ((is_known && watcher->place.sequence > sequence &&
 		is_ahead(watcher)) ||
+	    (watcher->session != NULL && !watch_marker_admit(&watch->marker)) ||
+	    !watch_hub_is_live(watch, &sequence) ||
 	    !feed_reader_open(watch->feed, sequence, &watcher->reader))
 		return false;
 	*is_gap = watcher->has_place;
-	watcher->place = (struct watch_cursor){history, sequence};
+	watcher->place =
+	    (struct watch_cursor){.history = history, .sequence = sequence};
 	return true;
 }
 
@@ -411,22 +170,33 @@ static bool
 begin(struct watcher *watcher, struct watch_event *out)
 {
 	struct watch *watch = watcher->watch;
-	uint64_t history = watch->feed == NULL ? 0 : history_of(watch);
+	uint64_t history = watch->feed == NULL ? 0 : watch_hub_history(watch);
+	bool is_new = !watcher->has_place;
 	bool is_gap;
 
+	if (watcher->session != NULL && !has_passed_barrier(watcher))
+		return false;
 	if (watcher->lacks_history)
 		watcher->place.history = history;
 	if (!open_reader(watcher, history, &is_gap))
 		return false;
 	watcher->lacks_history = false;
 	/* The history may have changed in between. */
-	if (history_of(watch) != history) {
+	if (watch_hub_history(watch) != history) {
 		lose_place(watcher);
 		return false;
 	}
 	watcher->has_place = true;
 	watcher->is_in_group = false;
-	return tell(watcher, is_gap ? WATCH_GAP : WATCH_CURSOR, true, out);
+	watcher->unopened_ms = 0;
+	/* No tick may ever see a client that polls without waiting. */
+	if (watcher->session != NULL)
+		watch_marker_renew(&watch->marker);
+	if (is_gap)
+		return report_gap(watcher, out);
+	return is_new && watcher->load.is_running
+	    ? report_reset(watcher, out)
+	    : tell(watcher, WATCH_CURSOR, true, out);
 }
 
 static bool
@@ -462,10 +232,21 @@ cut_range(const struct watcher *watcher, struct change *change)
 static bool
 follows(const struct watcher *watcher, struct change *change)
 {
-	if (change->kind == CHANGE_DELETE_RANGE)
-		return cut_range(watcher, change);
-	return is_in_his_databases(watcher, change) &&
-	    slice_starts_with(change->key, buffer_slice(&watcher->prefix));
+	struct slice prefix = buffer_slice(&watcher->prefix);
+
+	if (change->kind == CHANGE_DELETE_RANGE) {
+		if (!cut_range(watcher, change))
+			return false;
+		if (watcher->is_key)
+			change->kind = CHANGE_DELETE;
+		return true;
+	}
+	if (!is_in_his_databases(watcher, change) ||
+	    !slice_starts_with(change->key, prefix) ||
+	    (watcher->is_key && change->key.size != prefix.size))
+		return false;
+	return change->kind != CHANGE_PUT ||
+	    !watch_load_is_before(&watcher->load, change->key);
 }
 
 enum judgement {
@@ -493,8 +274,9 @@ judge(struct watcher *watcher, uint64_t sequence, uint8_t database)
 	if (user == NULL)
 		return err.code == STATUS_INVALID ? DENIED : UNKNOWN;
 	watcher->types = rights_type_filter(user, database);
-	return rights_scan(user, database, buffer_slice(&watcher->prefix),
-		   buffer_slice(&watcher->end)) == ACCESS_GRANTED
+	return rights_watch(user, watcher->command, database,
+		   buffer_slice(&watcher->prefix),
+		   watcher->is_key) == ACCESS_GRANTED
 	    ? GRANTED
 	    : DENIED;
 }
@@ -518,12 +300,19 @@ read_value(struct watcher *watcher, struct change *change, struct error *err)
 	    err->code != STATUS_MOVED)
 		return err->code;
 	if (!found) {
+		if (change->variant == CHANGE_PRESENT)
+			change->kind = CHANGE_DELETE;
 		if (is_held)
 			change->deadline_ms =
 			    held_entry_deadline(change->deadline_ms);
 		return STATUS_OK;
 	}
-	if (change->variant == CHANGE_ELEMENTS_ONLY || is_held)
+	if (change->variant == CHANGE_PRESENT) {
+		change->sequence = entry.sequence;
+		change->type = entry.type;
+	}
+	if (change->variant == CHANGE_ELEMENTS_ONLY ||
+	    change->variant == CHANGE_PRESENT || is_held)
 		change->deadline_ms = entry.deadline_ms;
 	buffer_clear(&watch->value, VALUE_BYTES_KEPT);
 	(void)value_view_open(&store, &entry, &view);
@@ -542,30 +331,124 @@ read_value(struct watcher *watcher, struct change *change, struct error *err)
 	return STATUS_OK;
 }
 
-/* Loads the value; false while cold. On error, the client must fetch it. */
-static bool
-complete(struct watcher *watcher, struct change *change)
+/*
+ * An expiry is reported after the fact, so the key may have been written again
+ * before that. This finds out, if storaged could not.
+ */
+static enum status
+check_expired(struct watcher *watcher, struct change *change, struct error *err)
+{
+	struct watch *watch = watcher->watch;
+	struct entry entry;
+	bool found;
+
+	if (front_refresh_to(watch->front, change->sequence, err) !=
+		STATUS_OK ||
+	    key_reader_find(&watch->keys, change->database, change->key,
+		change->sequence, &entry, &found, err) != STATUS_OK)
+		return err->code;
+	change->variant = found && entry.sequence < change->sequence &&
+		!entry_is_expired(&entry, change->time_ms)
+	    ? CHANGE_KEY_REWRITTEN
+	    : CHANGE_KEY_ABSENT;
+	return STATUS_OK;
+}
+
+/* STATUS_COLD if the page is empty because the keys are on the disk. */
+static enum status
+read_page(struct watcher *watcher, struct change *unused, struct error *err)
+{
+	struct front *front = watcher->watch->front;
+	const struct tcp_store store = tcp_reader_store(&watcher->watch->keys);
+	const struct tcp_range keys = {
+	    .database = watcher->database, .end = buffer_slice(&watcher->end)};
+	struct watch_load *load = &watcher->load;
+
+	front->is_fresh = false;
+	if (front_refresh(front, err) != STATUS_OK ||
+	    watch_load_read_page(load, &store, &keys, err) != STATUS_OK)
+		return err->code;
+	load->read_sequence = view_reader_sequence(front->reader);
+	if (buffer_size(&load->page) == 0 && !load->is_last_page &&
+	    cold_reads_miss(front->cold))
+		return error_set(err, STATUS_COLD, "the keys are on the disk");
+	cold_reads_pass(front->cold);
+	return STATUS_OK;
+}
+
+/* Runs one of those reads. After STATUS_COLD the watcher waits for the disk. */
+static enum status
+read_store(struct watcher *watcher, struct change *change,
+    enum status (*read)(struct watcher *, struct change *, struct error *))
 {
 	struct cold_reads *cold = watcher->watch->front->cold;
 	struct error err;
+	enum status status = read(watcher, change, &err);
 
-	if (change->kind != CHANGE_PUT || change->has_value ||
-	    read_value(watcher, change, &err) == STATUS_OK ||
-	    err.code != STATUS_COLD)
-		return true;
-	if (cold_reads_await(cold, &watcher->cold, change->sequence))
-		return false;
-	cold_reads_let_wait(cold, true);
-	(void)!read_value(watcher, change, &err);
-	cold_reads_let_wait(cold, false);
-	return true;
+	if (status == STATUS_COLD) {
+		if (cold_reads_await(cold, &watcher->cold, watcher->read_count))
+			return STATUS_COLD;
+		cold_reads_let_wait(cold, true);
+		status = read(watcher, change, &err);
+		cold_reads_let_wait(cold, false);
+	}
+	watcher->read_count++;
+	return status;
 }
 
 enum step {
 	STEP_DELIVERED, /* *out is an event */
 	STEP_ON, /* no event; the next step may have one */
+	STEP_YIELD, /* the same, after other work */
 	STEP_NONE, /* as yet */
+	STEP_CAUGHT_UP, /* the same, and the feed has no more changes */
 };
+
+/*
+ * Checks the client's rights, and completes out->change from the store. Returns
+ * STEP_ON if the change is ready.
+ */
+static enum step
+prepare_change(struct watcher *watcher, struct watch_event *out)
+{
+	struct change *change = &out->change;
+	bool is_held = held_entry_deadline(change->deadline_ms) != 0;
+	uint8_t database =
+	    watcher->is_everywhere && change->database == SYSTEM_DATABASE
+	    ? watcher->database
+	    : change->database;
+
+	switch (judge(watcher, change->sequence, database)) {
+	case UNKNOWN:
+		return STEP_NONE;
+	case DENIED:
+		(void)report_end(watcher, WATCH_END_FORBIDDEN, out);
+		return STEP_DELIVERED;
+	case GRANTED:
+		break;
+	}
+	if (change->kind == CHANGE_EXPIRED && change->variant == CHANGE_PLAIN) {
+		enum status status = read_store(watcher, change, check_expired);
+
+		if (status == STATUS_OK || status == STATUS_COLD)
+			return status == STATUS_OK ? STEP_ON : STEP_NONE;
+		lose_place(watcher);
+		return STEP_YIELD;
+	}
+	/* The feed has what an import has stored. A read resolves that. */
+	if (is_held)
+		change->has_value = false;
+	/* After any other error, the client must fetch the value. */
+	if (change->kind == CHANGE_PUT && !change->has_value &&
+	    (!watcher->keys_only || is_held ||
+		change->variant == CHANGE_PRESENT) &&
+	    read_store(watcher, change, read_value) == STATUS_COLD)
+		return STEP_NONE;
+	if (watcher->keys_only ||
+	    rights_hide_type(&watcher->types, change->type))
+		change->has_value = false;
+	return STEP_ON;
+}
 
 static enum step
 pass_change(struct watcher *watcher, bool is_told, struct watch_event *out)
@@ -585,78 +468,132 @@ pass_change(struct watcher *watcher, bool is_told, struct watch_event *out)
 	return STEP_DELIVERED;
 }
 
-static bool
-report_denied(struct watcher *watcher, struct watch_event *out)
-{
-	watcher->is_denied = true;
-	return tell(watcher, WATCH_DENIED, false, out);
-}
-
 static enum step
 run_change(struct watcher *watcher, struct watch_event *out)
 {
-	uint8_t database;
-	bool is_held;
+	struct change *change = &out->change;
+	enum step step;
 
-	out->change = watcher->change;
-	if (out->change.database == SYSTEM_DATABASE)
-		return pass_change(watcher, watcher->has_system_keys, out);
+	*change = watcher->change;
 	if (watcher->session == NULL)
-		return pass_change(watcher, true, out);
-	if (!follows(watcher, &out->change))
-		return pass_change(watcher, false, out);
-	database = out->change.database;
-	if (watcher->is_everywhere && database == SYSTEM_DATABASE)
-		database = watcher->database;
-	switch (judge(watcher, out->change.sequence, database)) {
-	case UNKNOWN:
-		return STEP_NONE;
-	case DENIED:
-		(void)report_denied(watcher, out);
+		return pass_change(watcher,
+		    change->database != SYSTEM_DATABASE ||
+			watcher->has_system_keys,
+		    out);
+	if (change->database == SYSTEM_DATABASE && watch_mark_is_gap(change)) {
+		/* Expiries are reported again only after a new mark. */
+		if (change->kind == CHANGE_DELETE) {
+			lose_place(watcher);
+			return STEP_ON;
+		}
+		watcher->has_change = watcher->is_in_group = false;
+		watcher->place.sequence = change->sequence;
+		(void)report_gap(watcher, out);
 		return STEP_DELIVERED;
-	case GRANTED:
-		break;
 	}
-	is_held = held_entry_deadline(out->change.deadline_ms) != 0;
-	/* The feed has what an import has stored. A read resolves that. */
-	if (is_held)
-		out->change.has_value = false;
-	if ((!watcher->keys_only || is_held) &&
-	    !complete(watcher, &out->change))
-		return STEP_NONE;
-	if (watcher->keys_only ||
-	    rights_hide_type(&watcher->types, out->change.type))
-		out->change.has_value = false;
-	return pass_change(watcher, true, out);
+	if (change->database == SYSTEM_DATABASE || !follows(watcher, change))
+		return pass_change(watcher, false, out);
+	step = prepare_change(watcher, out);
+	return step != STEP_ON
+	    ? step
+	    : pass_change(
+		  watcher, change->variant != CHANGE_KEY_REWRITTEN, out);
 }
+
+/* Loading the present keys: watch_load.h */
+
+static enum step
+load_key(struct watcher *watcher, struct slice key, struct watch_event *out)
+{
+	struct watch_load *load = &watcher->load;
+	struct change *change = &out->change;
+	enum step step;
+
+	*change = (struct change){.kind = CHANGE_PUT,
+	    .variant = CHANGE_PRESENT,
+	    .sequence = watcher->place.sequence,
+	    .database = watcher->database,
+	    .key = key};
+	step = prepare_change(watcher, out);
+	if (step != STEP_ON)
+		return step;
+	change->key = watch_load_pop(load);
+	load->read_sequence =
+	    view_reader_sequence(watcher->watch->front->reader);
+	/* Purging expired fields rewrites a hash without a change. */
+	if (change->kind != CHANGE_PUT ||
+	    (change->type != VALUE_HASH &&
+		change->sequence > watcher->place.sequence &&
+		change->sequence <= load->read_sequence))
+		return STEP_ON;
+	(void)tell(watcher, WATCH_CHANGE, true, out);
+	return STEP_DELIVERED;
+}
+
+static enum step
+load_page(struct watcher *watcher, struct watch_event *out)
+{
+	enum status status;
+
+	if (watcher->load.is_last_page) {
+		watch_load_end(&watcher->load);
+		(void)tell(watcher, WATCH_SYNCED, true, out);
+		return STEP_DELIVERED;
+	}
+	status = read_store(watcher, NULL, read_page);
+	if (status == STATUS_COLD)
+		return STEP_NONE;
+	if (status != STATUS_OK) {
+		(void)report_end(watcher, WATCH_END_UNREADABLE, out);
+		return STEP_DELIVERED;
+	}
+	return buffer_size(&watcher->load.page) > 0 ||
+		watcher->load.is_last_page
+	    ? STEP_ON
+	    : STEP_YIELD;
+}
+
+static bool
+is_due_for_page(const struct watcher *watcher)
+{
+	return watcher->load.is_running && !watcher->is_in_group &&
+	    watcher->place.sequence >= watcher->load.read_sequence;
+}
+
+/* Pulling events */
 
 /*
  * Whether the watcher has been idle long enough to be sent its cursor. A
  * keys-only watcher keeps a copy, and must learn soon that it has caught up.
+ * Any other needs a cursor that is still in the history when its node fails.
  */
 static bool
 is_quiet(const struct watcher *watcher)
 {
 	uint64_t quiet_ms =
 	    loop_now_ms(watcher->watch->front->loop) - watcher->told_ms;
-	bool is_behind = watcher->keys_only &&
-	    watcher->place.sequence > watcher->reported_sequence;
+	bool is_behind = watcher->place.sequence > watcher->reported_sequence +
+		(watcher->keys_only ? 0 : QUIET_CHANGES);
 
-	return !watcher->is_in_group && !watcher->is_denied &&
-	    quiet_ms >= (is_behind ? TICK_MS : QUIET_MS);
+	return quiet_ms >= (is_behind ? WATCH_TICK_MS : QUIET_MS);
 }
 
 static enum step
 take_step(struct watcher *watcher, struct watch_event *out)
 {
 	uint64_t sequence;
+	struct slice key;
 
-	if (watcher->is_denied || cold_wait_is_on(&watcher->cold))
+	if (watcher->has_ended || cold_wait_is_on(&watcher->cold))
 		return STEP_NONE;
 	if (watcher->reader == NULL)
 		return begin(watcher, out) ? STEP_DELIVERED : STEP_NONE;
 	if (watcher->has_change)
 		return run_change(watcher, out);
+	if (watcher->load.is_running && watch_load_peek(&watcher->load, &key))
+		return load_key(watcher, key, out);
+	if (is_due_for_page(watcher))
+		return load_page(watcher, out);
 	switch (
 	    feed_reader_next(watcher->reader, &watcher->change, &sequence)) {
 	case FEED_CHANGE:
@@ -674,41 +611,76 @@ take_step(struct watcher *watcher, struct watch_event *out)
 	case FEED_NOTHING:
 		break;
 	}
-	if (!watcher->is_in_group && sequence > watcher->place.sequence)
+	if (watcher->is_in_group)
+		return STEP_NONE;
+	if (sequence > watcher->place.sequence)
 		watcher->place.sequence = sequence;
-	return STEP_NONE;
+	return is_due_for_page(watcher) ? STEP_ON : STEP_CAUGHT_UP;
 }
 
-/* Sends the cursor, or reports revoked access even though nothing changed. */
-static bool
-tell_quiet(struct watcher *watcher, struct watch_event *out)
+void
+watcher_request_heartbeat(struct watcher *watcher)
 {
+	watcher->owes_heartbeat = true;
+	if (watcher->session != NULL)
+		watcher->barrier =
+		    watch_quorum_request(&watcher->watch->quorum);
+}
+
+/* Also reports revoked access, even though nothing has changed. */
+static bool
+report_heartbeat(struct watcher *watcher, struct watch_event *out)
+{
+	if (!watcher->owes_heartbeat || !has_passed_barrier(watcher))
+		return false;
 	switch (judge(watcher, 0, watcher->database)) {
 	case GRANTED:
+		watcher->owes_heartbeat = false;
+		out->is_heartbeat = true;
 		return tell(watcher, WATCH_CURSOR, true, out);
 	case DENIED:
-		return report_denied(watcher, out);
+		return report_end(watcher, WATCH_END_FORBIDDEN, out);
 	case UNKNOWN:
 		break;
 	}
 	return false;
 }
 
+static enum watch_end
+find_end(const struct watcher *watcher)
+{
+	const struct watch *watch = watcher->watch;
+
+	if (watcher->session == NULL || watcher->has_ended)
+		return WATCH_END_NONE;
+	if (!watch_scope_is_served(
+		view_reader_slots(watch->front->reader), watcher->slot))
+		return WATCH_END_FOREIGN;
+	if (watcher->reader != NULL && watcher->is_in_group)
+		return WATCH_END_NONE;
+	if (watch_quorum_is_lost(&watch->quorum))
+		return WATCH_END_STALE;
+	if (watcher->reader != NULL || watcher->unopened_ms < OPEN_MS)
+		return WATCH_END_NONE;
+	return has_passed_barrier(watcher) ? WATCH_END_NO_HISTORY
+					   : WATCH_END_STALE;
+}
+
 bool
 watcher_next(struct watcher *watcher, struct watch_event *out)
 {
 	struct front *front = watcher->watch->front;
+	enum watch_end end = find_end(watcher);
 	enum step step = STEP_ON;
 
 	if (watcher->turn != TURN_OWNER)
-		move(watcher, TURN_OWNER);
+		watch_hub_move(watcher, TURN_OWNER);
 	buffer_clear(&watcher->watch->value, VALUE_BYTES_KEPT);
 	*out = (struct watch_event){0};
-	out->is_foreign = watcher->session != NULL && !watcher->is_denied &&
-	    !watch_scope_is_served(
-		view_reader_slots(front->reader), watcher->slot);
-	if (out->is_foreign)
-		return report_denied(watcher, out);
+	if (end != WATCH_END_NONE)
+		return report_end(watcher, end, out);
+	if (!watcher->owes_heartbeat && is_quiet(watcher))
+		watcher_request_heartbeat(watcher);
 	for (unsigned i = 0; i < STEPS_MAX && step == STEP_ON; i++)
 		step = take_step(watcher, out);
 	if (step == STEP_DELIVERED && watcher->session != NULL) {
@@ -716,15 +688,13 @@ watcher_next(struct watcher *watcher, struct watch_event *out)
 		    out->change.value.size;
 		session_limit_events(front, watcher->session);
 	}
-	if (step == STEP_DELIVERED)
+	if (step == STEP_DELIVERED ||
+	    (step == STEP_CAUGHT_UP && report_heartbeat(watcher, out)))
 		return true;
-	if (watcher->reader != NULL && is_quiet(watcher) &&
-	    tell_quiet(watcher, out))
-		return true;
-	if (step == STEP_ON)
-		call_soon(watcher);
+	if (step == STEP_ON || step == STEP_YIELD)
+		watch_hub_call_soon(watcher);
 	else
-		move(watcher, TURN_FEED);
+		watch_hub_move(watcher, TURN_FEED);
 	return false;
 }
 
@@ -732,6 +702,11 @@ bool
 watcher_place(const struct watcher *watcher, struct watch_cursor *out)
 {
 	*out = watcher->place;
+	out->is_loading = watcher->load.is_running;
+	if (out->is_loading)
+		out->next_key =
+		    text_behind(buffer_slice(&watcher->load.next_key),
+			buffer_size(&watcher->prefix));
 	return watcher->reader != NULL && !watcher->is_in_group;
 }
 
@@ -745,37 +720,41 @@ on_read(struct cold_wait *wait)
 	    (struct watcher *)((char *)wait - offsetof(struct watcher, cold));
 
 	if (watcher->turn == TURN_FEED)
-		call_soon(watcher);
+		watch_hub_call_soon(watcher);
 }
 
-static struct watch *
-watch_create(struct front *front)
+static void
+set_start(struct watcher *watcher, const struct watcher_options *options)
 {
-	struct watch *watch = mem_new(sizeof(*watch));
+	const struct watch_cursor *after = options->after;
 
-	watch->front = front;
-	watch->keys.view = front->reader;
-	watch->log.interval_ms = 10000;
-	watch->permit.on_settled = on_permit;
-	for (unsigned i = 0; i < TURN_COUNT; i++)
-		TAILQ_INIT(&watch->watchers[i]);
-	watch->next = loop_timer_create(front->loop, on_next, watch);
-	watch->tick = loop_timer_create(front->loop, on_tick, watch);
-	return watch;
-}
-
-void
-watch_close(struct watch *watch)
-{
-	if (watch == NULL)
+	watcher->lacks_history = options->after_sequence != 0;
+	watcher->has_place = watcher->lacks_history;
+	watcher->place.sequence = options->after_sequence;
+	if (after != NULL ? after->is_loading : options->has_initial_keys)
+		watch_load_begin(&watcher->load, options->prefix,
+		    after != NULL ? after->next_key : SLICE_EMPTY);
+	/* The cursor "0" has missed nothing. */
+	if (after == NULL || (after->is_loading && after->history == 0))
 		return;
-	reads_release(watch->front->reads, &watch->permit);
-	loop_timer_close(watch->next);
-	loop_timer_close(watch->tick);
-	feed_waiter_close(watch->waiter);
-	key_reader_deinit(&watch->keys);
-	buffer_deinit(&watch->value);
-	mem_free(watch);
+	watcher->has_place = true;
+	watcher->place.history = after->history;
+	watcher->place.sequence = after->sequence;
+}
+
+/* Requests the proof that the node is current, unless the request had one. */
+static void
+confirm_start(struct watcher *watcher, const struct watcher_options *options)
+{
+	struct watch *watch = watcher->watch;
+	bool is_confirmed = options->follows_read &&
+	    watcher->session->permit.state == READ_GRANTED &&
+	    watcher->session->permit.consistency >= CONSISTENCY_LEASE;
+
+	if (is_confirmed)
+		watch_quorum_reset(&watch->quorum);
+	else
+		watcher->barrier = watch_quorum_request(&watch->quorum);
 }
 
 struct watcher *
@@ -783,13 +762,7 @@ watcher_create(struct session *session, const struct watcher_options *options)
 {
 	struct front *front = session != NULL ? session->front : options->front;
 	struct watcher *watcher = mem_new(sizeof(*watcher));
-	struct watch *watch;
-	uint64_t sequence;
 
-	if (front->watch == NULL)
-		front->watch = watch_create(front);
-	watch = front->watch;
-	watcher->watch = watch;
 	watcher->session = session;
 	watcher->on_event = options->on_event;
 	watcher->context = options->context;
@@ -799,23 +772,20 @@ watcher_create(struct session *session, const struct watcher_options *options)
 	watcher->keys_only = options->keys_only;
 	watcher->has_system_keys = options->has_system_keys;
 	buffer_append_slice(&watcher->prefix, options->prefix);
-	buffer_append_prefix_end(&watcher->end, options->prefix);
-	watcher->lacks_history = options->after_sequence != 0;
-	watcher->has_place = options->after != NULL || watcher->lacks_history;
-	watcher->place.sequence = options->after_sequence;
-	if (options->after != NULL)
-		watcher->place = *options->after;
-	watcher->question = watch->asked + 1;
+	watcher->is_key = options->is_key;
+	watcher->has_initial_keys = options->has_initial_keys;
+	watcher->command = options->command;
+	if (options->is_key) {
+		buffer_append_slice(&watcher->end, options->prefix);
+		buffer_append_byte(&watcher->end, 0);
+	} else {
+		buffer_append_prefix_end(&watcher->end, options->prefix);
+	}
+	set_start(watcher, options);
 	watcher->told_ms = loop_now_ms(front->loop);
 	watcher->cold.on_read = on_read;
-	/* The tick stops by itself when no watcher is left. */
-	if (!is_live(watch, &sequence) || !loop_timer_is_running(watch->tick)) {
-		watch->quick_ticks = QUICK_TICKS;
-		loop_timer_start(watch->tick, 0);
-	}
-	TAILQ_INSERT_TAIL(&watch->watchers[TURN_OWNER], watcher, link);
-	call_soon(watcher);
-	metrics_move(METRIC_WATCHERS, 0, 0, session != NULL);
+	watch_hub_add(front, watcher);
+	confirm_start(watcher, options);
 	return watcher;
 }
 
@@ -824,8 +794,8 @@ watcher_close(struct watcher *watcher)
 {
 	if (watcher == NULL)
 		return;
-	TAILQ_REMOVE(&watcher->watch->watchers[watcher->turn], watcher, link);
-	metrics_move(METRIC_WATCHERS, 0, 0, -(watcher->session != NULL));
+	watch_hub_remove(watcher);
+	watch_load_end(&watcher->load);
 	cold_reads_release(&watcher->cold);
 	feed_reader_close(watcher->reader);
 	buffer_deinit(&watcher->prefix);
@@ -833,58 +803,8 @@ watcher_close(struct watcher *watcher)
 	mem_free(watcher);
 }
 
-/*
- * Not passed, of struct watcher:
- *   from the options  watch session on_event context slot end
- *                     has_system_keys
- *   set again when the successor opens the feed at the cursor
- *                     reader question told_ms reported_sequence is_in_group
- *                     owes_place types has_change change cold turn round link
- */
-
-/* Decoding sets the options that select the changes. */
-static void
-code_options(struct watcher_options *options, unsigned databases,
-    struct state_coder *coder)
-{
-	STATE_NUMBER(coder, options->database, UINT8_MAX);
-	(void)state_require(coder,
-	    options->database < databases ||
-		options->database == SYSTEM_DATABASE);
-	options->is_everywhere = state_flag(coder, options->is_everywhere);
-	options->is_local = state_flag(coder, options->is_local);
-	options->keys_only = state_flag(coder, options->keys_only);
-	options->prefix = state_bytes(coder, options->prefix, KEY_BYTES_MAX);
-}
-
-struct watcher *
-watcher_code(struct watcher *watcher, struct session *session,
-    const struct watcher_options *callbacks, struct state_coder *coder)
-{
-	const struct front *front =
-	    session != NULL ? session->front : callbacks->front;
-	struct watcher_options options = *callbacks;
-
-	if (watcher != NULL) {
-		options.database = watcher->database;
-		options.is_everywhere = watcher->is_everywhere;
-		options.is_local = watcher->slot == SLOT_LOCAL;
-		options.keys_only = watcher->keys_only;
-		options.prefix = buffer_slice(&watcher->prefix);
-	}
-	code_options(&options, front->limits.databases, coder);
-	if (watcher == NULL)
-		watcher = watcher_create(session, &options);
-	watcher->has_place = state_flag(coder, watcher->has_place);
-	watcher->lacks_history = state_flag(coder, watcher->lacks_history);
-	STATE_NUMBER(coder, watcher->place.history, UINT64_MAX);
-	STATE_NUMBER(coder, watcher->place.sequence, UINT64_MAX);
-	watcher->is_denied = state_flag(coder, watcher->is_denied);
-	return watcher;
-}
-
 bool
 watcher_is_in_group(const struct watcher *watcher)
 {
-	return watcher != NULL && watcher->is_in_group && !watcher->is_denied;
+	return watcher != NULL && watcher->is_in_group && !watcher->has_ended;
 }

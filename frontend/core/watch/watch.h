@@ -9,9 +9,17 @@
  * present.
  *
  * Events are never ahead of reads: a request made after an event sees that
- * change or a later one. The client's right to scan the watched keys, which it
+ * change or a later one. The client's right to read the watched keys, which it
  * needs to start, is checked again for each event. An event has no value if the
  * client may not read values of that type.
+ *
+ * A client's watcher also has these guarantees:
+ *
+ *   - Its first event and each heartbeat prove that the node is current. If
+ *     that cannot be proved, the watcher ends (watch_quorum.h).
+ *   - It gets every expiry or a gap, and its cursor is valid on the other nodes
+ *     (watch_mark.h).
+ *   - It can begin with the present keys (watch_load.h).
  *
  * Threads    All on the loop's thread, except one that waits for the feed.
  */
@@ -34,7 +42,7 @@ struct watcher;
 enum watch_event_kind {
 	/*
 	 * A cursor only: no watched key has changed up to it. A watch starts
-	 * with this event, and it is repeated periodically.
+	 * with this event, and it is repeated as a heartbeat.
 	 */
 	WATCH_CURSOR,
 	/*
@@ -43,18 +51,29 @@ enum watch_event_kind {
 	 */
 	WATCH_GAP,
 	WATCH_CHANGE,
-	/*
-	 * The client may not scan these keys any more, or another shard has
-	 * some of them. No other event comes.
-	 */
-	WATCH_DENIED,
+	/* The client must clear its copy: the present keys follow, as puts. */
+	WATCH_RESET,
+	/* The client now has all keys, as they are at this cursor. */
+	WATCH_SYNCED,
+	WATCH_END, /* no other event comes */
+};
+
+/* Why a watcher has ended. Unless FORBIDDEN, the client should resume. */
+enum watch_end {
+	WATCH_END_NONE,
+	WATCH_END_FORBIDDEN,
+	WATCH_END_FOREIGN, /* another shard has some of the keys */
+	WATCH_END_STALE, /* the node may lack changes */
+	WATCH_END_NO_HISTORY, /* the node has no feed */
+	WATCH_END_UNREADABLE, /* the present keys cannot be listed */
 };
 
 struct watch_event {
 	enum watch_event_kind kind;
 	/* False within a group, all of which took effect at once. */
 	bool has_place;
-	bool is_foreign; /* WATCH_DENIED: the shard's slots are the cause */
+	bool is_heartbeat; /* a WATCH_CURSOR, with all changes up to now */
+	enum watch_end end;
 	struct watch_cursor place;
 	/*
 	 * A deleted range is clipped to the watched keys. Its database is
@@ -69,6 +88,12 @@ struct watch_event {
 
 /* Returns the Redis command equivalent to the change, in lower case. */
 const char *watch_cause(const struct change *change);
+
+/* Returns the name of an event for clients, such as "put" or "gap". */
+const char *watch_event_name(const struct watch_event *event);
+
+/* Returns the error message. */
+const char *watch_end_text(enum watch_end end);
 
 struct watcher_options {
 	struct front *front; /* if there is no session */
@@ -85,6 +110,12 @@ struct watcher_options {
 	 */
 	bool has_system_keys;
 	struct slice prefix; /* of the watched keys; copied */
+	bool is_key; /* only the key `prefix` is watched */
+	/* Without a cursor, and instead of a gap: WATCH_RESET. */
+	bool has_initial_keys;
+	/* The session's request has just passed its read barrier. */
+	bool follows_read;
+	const char *command; /* as in rights_watch() */
 	const struct watch_cursor *after; /* NULL: from now on */
 	/* Instead of `after`, if not 0: a sequence of this node's store. */
 	uint64_t after_sequence;
@@ -113,6 +144,9 @@ void watcher_close(struct watcher *watcher);
  * next call for this one.
  */
 bool watcher_next(struct watcher *watcher, struct watch_event *out);
+
+/* Makes a heartbeat follow the changes that are committed by now. */
+void watcher_request_heartbeat(struct watcher *watcher);
 
 /*
  * Gets the cursor up to which the watcher has had all its events. Returns false

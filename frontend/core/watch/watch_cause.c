@@ -1,4 +1,4 @@
-/* Names the Redis command that is equivalent to a change. */
+/* The words for events that all protocols share. */
 #include "frontend/core/watch/watch.h"
 
 #include "common/engine/command/command.h"
@@ -8,6 +8,8 @@
 const char *
 watch_cause(const struct change *change)
 {
+	if (change->variant == CHANGE_PRESENT)
+		return "initial";
 	/* A later storaged may know others. */
 	if (change->op > COMMAND_EXTENSION || command_traits[change->op] == 0)
 		return "unknown";
@@ -22,4 +24,49 @@ watch_cause(const struct change *change)
 		    ->name;
 	return change->variant == CHANGE_AT_END ? "append"
 						: command_word(change->op);
+}
+
+const char *
+watch_event_name(const struct watch_event *event)
+{
+	static const char *const changes[] = {
+	    [CHANGE_PUT] = "put",
+	    [CHANGE_DELETE] = "delete",
+	    [CHANGE_DELETE_RANGE] = "delete-range",
+	    [CHANGE_EXPIRED] = "expired",
+	};
+	static const char *const others[] = {
+	    [WATCH_CURSOR] = "place",
+	    [WATCH_GAP] = "gap",
+	    [WATCH_RESET] = "reset",
+	    [WATCH_SYNCED] = "synced",
+	    [WATCH_END] = "stale",
+	};
+
+	return event->kind == WATCH_CHANGE ? changes[event->change.kind]
+					   : others[event->kind];
+}
+
+const char *
+watch_end_text(enum watch_end end)
+{
+	static const char *const texts[] = {
+	    [WATCH_END_NONE] = "",
+	    [WATCH_END_FORBIDDEN] =
+		"the permission to list these keys was revoked",
+	    [WATCH_END_FOREIGN] =
+		"the slots of this shard have changed; repeat the request",
+	    [WATCH_END_STALE] =
+		"this node has lost contact with its cluster, or lags, and may "
+		"lack changes; resume the watch at another node",
+	    [WATCH_END_NO_HISTORY] =
+		"the change history is not available yet; if this persists, "
+		"the node keeps none, because watch.history is 0B or there is "
+		"no memory for it",
+	    [WATCH_END_UNREADABLE] =
+		"this node cannot read the present keys; resume the watch at "
+		"another node",
+	};
+
+	return texts[end];
 }

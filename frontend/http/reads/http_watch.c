@@ -4,7 +4,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/buffer.h"
-#include "common/base/failure_timeout.h"
+#include "common/base/limits.h"
 #include "common/base/mem.h"
 #include "common/base/word.h"
 #include "common/codec/decimal.h"
@@ -15,19 +15,12 @@
 #include "common/engine/types/json/value_json.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/watch/watch.h"
+#include "frontend/core/watch/watch_poll.h"
 #include "frontend/http/message/http_consistency.h"
 #include "frontend/http/message/http_date.h"
 #include "frontend/http/message/http_reply.h"
 #include "frontend/http/message/http_request.h"
 #include "frontend/http/message/http_target.h"
-
-/* An ordinary response: what is kept of it ... */
-#define BODY_BYTES_MAX (1u << 20)
-/* ... and how many events it has, but for the rest of a group. */
-#define EVENTS_MAX 1000u
-
-/* One without an end begins in this time, or not at all. */
-#define BEGIN_MS failure_timeout(SILENCE_OF_WORKER, 5000)
 
 /* "000003f8\r\n": the size of a chunk, which is known last. */
 #define CHUNK_HEAD_BYTES 10u
@@ -36,26 +29,24 @@ struct http_watch {
 	struct session *session; /* NULL: the response has not begun */
 	struct watcher *watcher;
 	struct buffer prefix;
-	struct buffer end;
+	bool has_prefix;
+	bool is_key;
+	bool has_initial_keys;
 	uint8_t database;
 	bool is_local;
 	enum consistency consistency;
 	bool has_place;
 	struct watch_cursor after;
+	struct buffer after_key;
 	bool is_event_stream;
 	bool is_adopted; /* from the previous worker */
 	bool has_begun; /* an event has been sent */
 	struct http_reply reply;
 	struct http_date date;
 	uint64_t started_ms;
-	struct loop_timer *timer;
 	/* An ordinary response: */
 	unsigned wait_s; /* 0: it is none */
-	struct buffer body;
-	unsigned count; /* of the events in it */
-	bool is_whole; /* the last one has a place */
-	bool is_denied; /* and none is to follow */
-	bool is_foreign; /* because the shard's slots have changed */
+	struct watch_poll poll;
 };
 
 /* Request parameters */
@@ -67,11 +58,33 @@ after_take(
 	/* Accept an empty value, so the first request needs no special form. */
 	if (text.size == 0)
 		return true;
-	watch->has_place = watch_cursor_parse(text, &watch->after);
+	watch->has_place =
+	    watch_cursor_parse(text, &watch->after, &watch->after_key);
 	return watch->has_place ||
 	    http_problem_set_field(problem, 400, "after",
 		"after must be the place of an earlier event, as in "
 		"after=5f0c9e3b2a77d4c1-18447");
+}
+
+static bool
+parse_keys(struct http_watch *watch, struct slice text, bool is_key,
+    struct http_problem *problem)
+{
+	const char *name = is_key ? "key" : "prefix";
+
+	watch->is_key |= is_key;
+	watch->has_prefix |= !is_key;
+	if (watch->is_key && watch->has_prefix)
+		return http_problem_set_field(
+		    problem, 400, name, "give either key or prefix");
+	if (is_key && text.size == 0)
+		return http_problem_set_field(
+		    problem, 400, name, "the key is empty");
+	if (text.size > KEY_BYTES_MAX)
+		return http_problem_set_field(problem, 400, name,
+		    "the %s has over %u bytes", name, (unsigned)KEY_BYTES_MAX);
+	buffer_replace(&watch->prefix, text);
+	return true;
 }
 
 static bool
@@ -80,11 +93,13 @@ parameter_take(void *context, const struct http_parameter *parameter,
 {
 	struct http_watch *watch = context;
 
-	if (slice_is_word(parameter->name, "prefix")) {
-		buffer_clear(&watch->prefix, 0);
-		buffer_append_slice(&watch->prefix, parameter->value);
-		return true;
-	}
+	if (slice_is_word(parameter->name, "prefix"))
+		return parse_keys(watch, parameter->value, false, problem);
+	if (slice_is_word(parameter->name, "key"))
+		return parse_keys(watch, parameter->value, true, problem);
+	if (slice_is_word(parameter->name, "initial"))
+		return http_switch_take(parameter->value, "initial",
+		    &watch->has_initial_keys, problem);
 	if (slice_is_word(parameter->name, "after"))
 		return after_take(watch, parameter->value, problem);
 	if (slice_is_word(parameter->name, "wait"))
@@ -95,8 +110,8 @@ parameter_take(void *context, const struct http_parameter *parameter,
 		return http_consistency_parse(
 		    parameter->value, &watch->consistency, problem);
 	return http_problem_set_field(problem, 400, "query",
-	    "the parameters are prefix, after, wait, consistency, local and "
-	    "db");
+	    "the parameters are prefix, key, initial, after, wait, "
+	    "consistency, local and db");
 }
 
 /*
@@ -109,7 +124,7 @@ take_last_event(struct http_watch *watch, struct slice text)
 	if (text.size == 0)
 		return;
 	watch->has_place = true;
-	if (!watch_cursor_parse(text, &watch->after))
+	if (!watch_cursor_parse(text, &watch->after, &watch->after_key))
 		watch->after = (struct watch_cursor){0};
 }
 
@@ -129,7 +144,6 @@ http_watch_create(const struct http_request *request,
 		return NULL;
 	}
 	take_last_event(watch, request->fields[HTTP_FIELD_LAST_EVENT_ID]);
-	buffer_append_prefix_end(&watch->end, buffer_slice(&watch->prefix));
 	*consistency = watch->consistency;
 	return watch;
 }
@@ -140,18 +154,22 @@ http_watch_close(struct http_watch *watch)
 	if (watch == NULL)
 		return;
 	watcher_close(watch->watcher);
-	loop_timer_close(watch->timer);
+	watch_poll_deinit(&watch->poll);
 	buffer_deinit(&watch->prefix);
-	buffer_deinit(&watch->end);
-	buffer_deinit(&watch->body);
+	buffer_deinit(&watch->after_key);
 	mem_free(watch);
 }
 
-struct key_range
-http_watch_range(const struct http_watch *watch)
+struct slice
+http_watch_prefix(const struct http_watch *watch)
 {
-	return (struct key_range){
-	    buffer_slice(&watch->prefix), buffer_slice(&watch->end)};
+	return buffer_slice(&watch->prefix);
+}
+
+bool
+http_watch_is_key(const struct http_watch *watch)
+{
+	return watch->is_key;
 }
 
 /* Returns true if the response is under way. NULL is allowed. */
@@ -198,7 +216,7 @@ print_put(const struct http_watch *watch, const struct change *change,
 {
 	uint64_t now_ms = view_reader_shown_ms(watch->session->front->reader);
 
-	add(out, "{\"event\":\"put\",");
+	buffer_append_byte(out, ',');
 	value_json_append_text(out, "key", change->key);
 	print_value(out, change);
 	if (change->deadline_ms != 0)
@@ -225,15 +243,10 @@ print_change(const struct http_watch *watch, const struct change *change,
 		print_put(watch, change, out);
 		break;
 	case CHANGE_DELETE:
-		add(out, "{\"event\":\"delete\"");
-		print_bound(out, "key", change->key);
-		break;
 	case CHANGE_EXPIRED:
-		add(out, "{\"event\":\"expired\"");
 		print_bound(out, "key", change->key);
 		break;
 	case CHANGE_DELETE_RANGE:
-		add(out, "{\"event\":\"delete-range\"");
 		print_bound(out, "from", change->key);
 		print_bound(out, "to", change->value);
 		break;
@@ -245,39 +258,38 @@ print_change(const struct http_watch *watch, const struct change *change,
 
 static void
 print_json(const struct http_watch *watch, const struct watch_event *event,
-    const char *place, struct buffer *out)
+    struct buffer *out)
 {
+	add(out, "{\"event\":\"");
+	add(out, watch_event_name(event));
+	buffer_append_byte(out, '"');
 	if (event->kind == WATCH_CHANGE)
 		print_change(watch, &event->change, out);
-	else if (event->kind == WATCH_GAP)
-		add(out, "{\"event\":\"gap\"");
-	else
-		add(out, "{\"event\":\"place\"");
+	if (event->kind == WATCH_END)
+		print_bound(
+		    out, "detail", slice_of_string(watch_end_text(event->end)));
 	if (event->has_place) {
 		add(out, ",\"place\":\"");
-		add(out, place);
+		watch_cursor_append(out, &event->place);
 		buffer_append_byte(out, '"');
 	}
 	add(out, "}\n");
 }
 
 static void
-print(struct http_watch *watch, const struct watch_event *event,
-    struct buffer *out)
+print(void *context, const struct watch_event *event, struct buffer *out)
 {
-	char place[WATCH_CURSOR_BYTES] = "";
+	struct http_watch *watch = context;
 	bool is_first = !watch->has_begun;
 
 	watch->has_begun = true;
-	if (event->has_place)
-		watch_cursor_format(&event->place, place);
 	if (!watch->is_event_stream) {
-		print_json(watch, event, place, out);
+		print_json(watch, event, out);
 		return;
 	}
 	if (event->has_place) {
 		add(out, "id: ");
-		add(out, place);
+		watch_cursor_append(out, &event->place);
 		buffer_append_byte(out, '\n');
 	}
 	/* An event without data is not dispatched, but its id is noted. */
@@ -286,7 +298,7 @@ print(struct http_watch *watch, const struct watch_event *event,
 		return;
 	}
 	add(out, "data: ");
-	print_json(watch, event, place, out);
+	print_json(watch, event, out);
 	buffer_append_byte(out, '\n');
 }
 
@@ -302,8 +314,9 @@ prepare(struct http_watch *watch)
 
 /* There is no event to begin with: no answer at all, or why. */
 static void
-refuse(struct http_watch *watch, unsigned status, const char *why)
+refuse(struct http_watch *watch, enum watch_end end)
 {
+	unsigned status = end == WATCH_END_FORBIDDEN ? 403 : 503;
 	struct http_problem problem;
 
 	/* A browser comes again, unless it gets an answer. */
@@ -311,28 +324,8 @@ refuse(struct http_watch *watch, unsigned status, const char *why)
 		watch->reply.closes = true;
 		return;
 	}
-	http_problem_set(&problem, status, "%s", why);
+	http_problem_set(&problem, status, "%s", watch_end_text(end));
 	http_reply_problem(&watch->reply, &problem);
-}
-
-static void
-refuse_denied(struct http_watch *watch)
-{
-	if (watch->is_foreign)
-		refuse(watch, 503,
-		    "the slots of this shard have changed; repeat the request");
-	else
-		refuse(watch, 403,
-		    "the permission to list these keys was revoked");
-}
-
-static void
-refuse_unknown(struct http_watch *watch)
-{
-	refuse(watch, 503,
-	    "the change history is not available yet; if this persists, the "
-	    "node keeps none, because watch.history is 0B or there is no "
-	    "memory for it");
 }
 
 /* The connection takes the next request, unless it ends. */
@@ -341,10 +334,9 @@ conclude(struct http_watch *watch)
 {
 	struct session *session = watch->session;
 
-	loop_timer_stop(watch->timer);
 	watcher_close(watch->watcher);
 	watch->watcher = NULL;
-	buffer_deinit(&watch->body);
+	watch_poll_deinit(&watch->poll);
 	watch->session = NULL;
 	if (watch->reply.closes)
 		stream_finish(session->stream);
@@ -365,17 +357,22 @@ end_chunk(struct buffer *out, size_t start)
 	buffer_append(out, "\r\n", 2);
 }
 
-/* The client may not follow these keys any more. */
 static void
-deny(struct http_watch *watch, const struct watch_event *event)
+end_stream(struct http_watch *watch, enum watch_end end)
 {
-	watch->is_foreign = event->is_foreign;
 	prepare(watch);
-	if (watch->has_begun)
-		http_watch_finish(watch);
-	else
-		refuse_denied(watch);
-	conclude(watch);
+	if (!watch->has_begun)
+		refuse(watch, end);
+	else if (!watch->reply.is_old)
+		add(watch->reply.out, "0\r\n\r\n");
+}
+
+/* A client learns of the other reasons when it resumes. */
+static bool
+is_printed(const struct http_watch *watch, const struct watch_event *event)
+{
+	return event->kind != WATCH_END ||
+	    (watch->has_begun && event->end == WATCH_END_STALE);
 }
 
 /* Returns true if there is room; if not, the watch resumes on drain. */
@@ -390,21 +387,13 @@ has_room(struct http_watch *watch)
 	return false;
 }
 
-/* Touches the output only if there is an event; most changes do not match. */
+/* Sends one chunk that begins with *event, and leaves the last event there. */
 static void
-send_events(struct http_watch *watch)
+send_chunk(struct http_watch *watch, struct watch_event *event)
 {
 	struct buffer *out;
-	struct watch_event event;
 	size_t start;
-	bool is_any = has_room(watch) && watcher_next(watch->watcher, &event);
 
-	if (!is_any)
-		return;
-	if (event.kind == WATCH_DENIED) {
-		deny(watch, &event);
-		return;
-	}
 	prepare(watch);
 	out = watch->reply.out;
 	if (!watch->has_begun)
@@ -414,114 +403,90 @@ send_events(struct http_watch *watch)
 		(void)buffer_reserve(out, CHUNK_HEAD_BYTES);
 		buffer_commit(out, CHUNK_HEAD_BYTES);
 	}
-	while (is_any && event.kind != WATCH_DENIED) {
-		print(watch, &event, out);
-		is_any =
-		    has_room(watch) && watcher_next(watch->watcher, &event);
-	}
+	do
+		print(watch, event, out);
+	while (event->kind != WATCH_END && has_room(watch) &&
+	    watcher_next(watch->watcher, event) && is_printed(watch, event));
 	if (!watch->reply.is_old)
 		end_chunk(out, start);
-	if (is_any)
-		deny(watch, &event);
 }
 
-/* Ordinary responses */
-
+/* Touches the output only if there is an event; most changes do not match. */
 static void
-gather_events(struct http_watch *watch)
+send_events(struct http_watch *watch)
 {
 	struct watch_event event;
 
-	while (!watch->is_whole ||
-	    (watch->count < EVENTS_MAX &&
-		buffer_size(&watch->body) < BODY_BYTES_MAX)) {
-		if (!watcher_next(watch->watcher, &event))
-			return;
-		if (event.kind == WATCH_DENIED) {
-			watch->is_denied = true;
-			watch->is_foreign = event.is_foreign;
-			return;
-		}
-		/* The time is over where nothing else follows. */
-		if (event.kind == WATCH_CURSOR && watch->count == 0)
-			continue;
-		/* A group is sent in full, but some values are omitted. */
-		if (buffer_size(&watch->body) >= BODY_BYTES_MAX)
-			event.change.has_value = false;
-		print(watch, &event, &watch->body);
-		watch->count++;
-		watch->is_whole = event.has_place;
-	}
+	if (!has_room(watch) || !watcher_next(watch->watcher, &event))
+		return;
+	if (is_printed(watch, &event))
+		send_chunk(watch, &event);
+	if (event.kind != WATCH_END)
+		return;
+	end_stream(watch, event.end);
+	conclude(watch);
 }
+
+/* Ordinary responses */
 
 /* Writes the response as it is now: without a change, how far it got. */
 static void
 respond(struct http_watch *watch)
 {
 	struct watch_event event = {.kind = WATCH_CURSOR, .has_place = true};
+	struct watch_poll *poll = &watch->poll;
 	struct slice body;
 
-	if (watch->count == 0 && watch->is_denied) {
-		refuse_denied(watch);
+	prepare(watch);
+	if (poll->count == 0 && poll->end != WATCH_END_NONE) {
+		refuse(watch, poll->end);
 		return;
 	}
-	if (watch->count == 0) {
+	if (poll->count == 0) {
 		/* A decoded watch has its cursor before the feed is open. */
 		if (!watcher_place(watch->watcher, &event.place) &&
 		    !(watch->is_adopted && event.place.history != 0)) {
-			refuse_unknown(watch);
+			refuse(watch, WATCH_END_NO_HISTORY);
 			return;
 		}
-		print(watch, &event, &watch->body);
+		print(watch, &event, &poll->body);
 	}
-	body = buffer_slice(&watch->body);
+	body = buffer_slice(&poll->body);
 	http_reply_events(&watch->reply, watch->is_event_stream, &body);
 }
 
-/* Both again */
-
-/* Ends the response with what there is now. */
-static void
-end_response(struct http_watch *watch)
+static bool
+is_connected(const struct http_watch *watch)
 {
-	prepare(watch);
-	if (watch->wait_s > 0)
-		respond(watch);
-	else if (!watch->has_begun)
-		refuse_unknown(watch);
-	else if (!watch->reply.is_old)
-		add(watch->reply.out, "0\r\n\r\n");
+	const struct stream *stream = watch->session->stream;
+
+	return stream != NULL && !stream_is_ending(stream);
 }
 
 static void
-on_time(void *context)
+on_poll_done(void *context)
 {
 	struct http_watch *watch = context;
 
-	if (stream_is_ending(watch->session->stream) ||
-	    (watch->wait_s == 0 && watch->has_begun))
+	if (!is_connected(watch))
 		return;
-	end_response(watch);
+	respond(watch);
 	conclude(watch);
 }
+
+/* Both again */
 
 static void
 on_event(void *context)
 {
 	struct http_watch *watch = context;
-	struct stream *stream = watch->session->stream;
 
-	if (stream == NULL || stream_is_ending(stream))
+	if (!is_connected(watch))
 		return;
-	if (watch->wait_s == 0) {
+	if (watch->wait_s == 0)
 		send_events(watch);
-		return;
-	}
-	gather_events(watch);
-	if (!watch->is_denied && (watch->count == 0 || !watch->is_whole))
-		return;
-	end_response(watch);
-	conclude(watch);
+	else
+		(void)watch_poll_continue(&watch->poll);
 }
 
 void
@@ -535,14 +500,20 @@ static void
 start_response(struct http_watch *watch, struct session *session)
 {
 	struct loop *loop = session->front->loop;
-	uint64_t limit_ms = watch->wait_s > 0 ? watch->wait_s * 1000 : BEGIN_MS;
+	uint64_t end_ms = watch->started_ms + watch->wait_s * UINT64_C(1000);
 
 	watch->session = session;
 	watch->reply.date = &watch->date;
-	watch->timer = loop_timer_create(loop, on_time, watch);
-	loop_timer_start(watch->timer,
-	    u64_excess(watch->started_ms + limit_ms, loop_now_ms(loop)));
 	session_listen(session, true);
+	if (watch->wait_s == 0)
+		return;
+	watch->poll = (struct watch_poll){.watcher = watch->watcher,
+	    .count_max = WATCH_POLL_COUNT_MAX,
+	    .append = print,
+	    .on_done = on_poll_done,
+	    .context = watch};
+	watch_poll_start(
+	    &watch->poll, loop, u64_excess(end_ms, loop_now_ms(loop)));
 }
 
 void
@@ -553,6 +524,9 @@ http_watch_start(struct http_watch *watch, struct session *session,
 	    .database = watch->database,
 	    .is_local = watch->is_local,
 	    .prefix = buffer_slice(&watch->prefix),
+	    .is_key = watch->is_key,
+	    .has_initial_keys = watch->has_initial_keys,
+	    .follows_read = true,
 	    .after = watch->has_place ? &watch->after : NULL,
 	    .on_event = on_event,
 	    .context = watch,
@@ -571,22 +545,25 @@ http_watch_finish(struct http_watch *watch)
 	if (!is_responding(watch))
 		return;
 	watch->reply.closes = true;
-	end_response(watch);
+	if (watch->wait_s > 0)
+		respond(watch);
+	else
+		end_stream(watch, WATCH_END_NO_HISTORY);
 }
 
 bool
 http_watch_is_in_group(const struct http_watch *watch)
 {
 	return is_responding(watch) &&
-	    (watch->count > 0 || watcher_is_in_group(watch->watcher));
+	    (watch->poll.count > 0 || watcher_is_in_group(watch->watcher));
 }
 
 /*
  * Not passed, of struct http_watch:
- *   the watcher has them  prefix end database is_local consistency has_place
- *                         after
- *   set up again          session date timer
- *   empty between groups  body count is_whole is_denied is_foreign
+ *   the watcher has them  prefix has_prefix is_key has_initial_keys database
+ *                         is_local consistency has_place after after_key
+ *   set up again          session date
+ *   empty between groups  poll
  */
 void
 http_watch_code(struct session *session, struct http_watch **place,

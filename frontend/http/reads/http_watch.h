@@ -9,19 +9,19 @@
  *                                   all available events, or at the timeout
  *
  * An endless response occupies the whole connection. It ends when the client
- * disconnects or loses the permission to scan the keys, or when the node stops.
+ * disconnects or loses the permission to read the keys, when the node stops,
+ * or after the event "stale", when the node cannot prove that it is current.
  * The client then reconnects with the last cursor that it received.
  *
  * Limits  HTTP_WATCH_BYTES_MAX, plus one event, are buffered for a client. An
- *         ordinary response ends at the first group boundary after that many
- *         bytes.
+ *         ordinary response has the limits of watch_poll.h.
  */
 #ifndef FRONTEND_HTTP_READS_HTTP_WATCH_H
 #define FRONTEND_HTTP_READS_HTTP_WATCH_H
 
 #include <stdbool.h>
 
-#include "common/engine/command/key_space.h"
+#include "common/base/slice.h"
 #include "frontend/http/message/http_problem.h"
 #include "common/protocols/binary/consistency.h"
 
@@ -37,8 +37,8 @@ struct session;
 struct state_coder;
 
 /*
- * Takes prefix, after, wait and consistency from the query, and Last-Event-ID;
- * NULL, and the problem is set, if there is anything wrong with them.
+ * Parses the query and Last-Event-ID. Returns NULL, and sets the problem, if
+ * they are invalid.
  */
 struct http_watch *http_watch_create(const struct http_request *request,
     const struct http_target *target, struct buffer *scratch,
@@ -47,8 +47,10 @@ struct http_watch *http_watch_create(const struct http_request *request,
 /* NULL is allowed. */
 void http_watch_close(struct http_watch *watch);
 
-/* The keys that it follows. */
-struct key_range http_watch_range(const struct http_watch *watch);
+/* Returns the watched prefix, or the key. */
+struct slice http_watch_prefix(const struct http_watch *watch);
+
+bool http_watch_is_key(const struct http_watch *watch);
 
 /* Begins the response; the session listens until it is over. */
 void http_watch_start(struct http_watch *watch, struct session *session,

@@ -67,7 +67,7 @@ export function changesView(route, signal) {
 	function onLine(line) {
 		const event = parseJson(line);
 		cursor = event.place ?? cursor;
-		if (event.event === "place")
+		if (event.event === "place" || event.event === "stale")
 			return;
 		count++;
 		if (changes.unshift({event, atMs: Date.now()}) > ROWS_MAX)

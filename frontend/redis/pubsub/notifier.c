@@ -401,7 +401,7 @@ on_system_change(struct notifier *notifier, const struct change *change)
 	notify_taken(notifier);
 	if (slice_equal(change->key, slice_of_string(EVENT_CLASSES_KEY)))
 		(void)event_classes_parse(change->value, &notifier->classes);
-	else if (!change_is_handover(change) &&
+	else if (change_is_expiry_gap(change) &&
 	    event_classes_send(notifier->classes, EVENT_CLASS_EXPIRED))
 		notifier->on_loss(notifier->context, wants_expired);
 }

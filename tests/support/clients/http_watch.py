@@ -15,7 +15,9 @@ class Watch:
 
     def __init__(self, address, prefix="", after="", user=None, headers=None,
                  **query):
-        query.update(prefix=prefix, after=after)
+        query.update(after=after)
+        if "key" not in query:
+            query.update(prefix=prefix)
         self.connection = http.client.HTTPConnection(*address,
                                                      timeout=PATIENCE)
         self.connection.request(
@@ -52,6 +54,14 @@ class Watch:
         return found
 
 
+def text_map(words):
+    """Returns an event of KV.WATCH, in RESP2 or RESP3, with text for bytes."""
+    pairs = words.items() if isinstance(words, dict) else zip(
+        words[::2], words[1::2], strict=True)
+    return {name.decode(): value.decode() if isinstance(value, bytes) else value
+            for name, value in pairs}
+
+
 class Copy:
     """A copy of the keys with a prefix, built from watch events."""
 
@@ -60,6 +70,8 @@ class Copy:
         self.place = ""
         self.values = {}
         self.gaps = 0
+        self.resets = 0
+        self.is_synced = False
         self.group = []
 
     def apply(self, event):
@@ -75,10 +87,16 @@ class Copy:
     def change(self, event):
         if event["event"] == "gap":
             self.gaps += 1
+        elif event["event"] == "reset":
+            self.values.clear()
+            self.resets += 1
+            self.is_synced = False
+        elif event["event"] == "synced":
+            self.is_synced = True
         elif event["event"] == "put":
             self.values[bytes_of(event, "key")] = event.get(
                 "value", event.get("hash", event.get("set")))
-        elif event["event"] == "delete":
+        elif event["event"] in ("delete", "expired"):
             self.values.pop(bytes_of(event, "key"), None)
         elif event["event"] == "delete-range":
             start = event.get("from", "").encode()

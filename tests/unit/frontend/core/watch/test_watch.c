@@ -5,6 +5,9 @@
 #include <stdio.h>
 
 #include "common/base/check.h"
+#include "common/codec/integer.h"
+#include "common/engine/command/key_space.h"
+#include "common/engine/command/system_keys.h"
 #include "common/engine/feed/feed_writer.h"
 #include "common/loop/loop.h"
 #include "common/os/clock.h"
@@ -81,6 +84,25 @@ begin_feed(struct fixture *fixture)
 	publish(fixture);
 }
 
+/* Without the mark, a client's watch would have to write it. */
+static void
+mark_as_watched(struct mini_store *store)
+{
+	const struct key_spaces spaces = {.since = 1, .mark_bytes = 1};
+	uint8_t value[9] = {0};
+	struct arena memory = {0};
+	struct slice key;
+
+	CHECK(key_space_place(&spaces, SYSTEM_DATABASE,
+	    slice_of_string(WATCHED_KEY), &memory, &key));
+	u64_store(value, clock_wall_ms(&clock_system));
+	mini_put(store, key, slice_of(value, sizeof(value)), 0);
+	control_publish_spaces(view_publisher_control(store->publisher),
+	    key_spaces_encode(&spaces));
+	mini_publish_sequence(store);
+	arena_deinit(&memory);
+}
+
 static void
 fixture_init(struct fixture *fixture)
 {
@@ -93,6 +115,7 @@ fixture_init(struct fixture *fixture)
 	scratch_init(&fixture->scratch);
 	mini_open(&fixture->store, fixture->scratch.path);
 	mini_publish_view(&fixture->store);
+	mark_as_watched(&fixture->store);
 	fixture->loop = loop_create();
 	fixture->ends_ms = loop_now_ms(fixture->loop) + PATIENCE_MS;
 	fixture->tick = loop_timer_create(fixture->loop, on_tick, fixture);
@@ -169,8 +192,10 @@ note(struct buffer *heard, const struct watch_event *event)
 	case WATCH_GAP:
 		buffer_printf(heard, " gap");
 		break;
-	case WATCH_DENIED:
-		buffer_printf(heard, " denied");
+	case WATCH_RESET:
+	case WATCH_SYNCED:
+	case WATCH_END:
+		buffer_printf(heard, " %s", watch_event_name(event));
 		break;
 	case WATCH_CHANGE:
 		buffer_printf(heard, " %s %.*s=%.*s %s", kinds[made->kind],
@@ -250,24 +275,33 @@ places_are_read_as_they_are_written(void)
 	static const char *const wrong[] = {"", "0123456789abcdef",
 	    "0123456789abcdef-", "0123456789abcdef-x", "0123456789abcde-7",
 	    "0123456789abcdeg-7", "0123456789abcdef 7", "0123456789ABCDEF-7",
-	    "0123456789abcdef-18446744073709551616", "0123456789abcdef--7"};
-	const struct watch_cursor rows[] = {
-	    {0, 0}, {0x5f0c9e3b2a77d4c1, 18447}, {UINT64_MAX, UINT64_MAX}};
-	char text[WATCH_CURSOR_BYTES];
+	    "0123456789abcdef-18446744073709551616", "0123456789abcdef--7",
+	    "00", "0123456789abcdef-7-6", "0123456789abcdef-7-6G",
+	    "0123456789abcdef-7-61-"};
+	static const char *const right[] = {"0000000000000000-0",
+	    "ffffffffffffffff-18446744073709551615", "0123456789abcdef-7-",
+	    "5f0c9e3b2a77d4c1-18447-6100"};
+	struct buffer memory = {0};
+	struct buffer text = {0};
 	struct watch_cursor place;
 
-	watch_cursor_format(&rows[1], text);
-	CU_ASSERT_STRING_EQUAL(text, "5f0c9e3b2a77d4c1-18447");
-	for (size_t i = 0; i < 3; i++) {
-		watch_cursor_format(&rows[i], text);
-		CU_ASSERT_TRUE(
-		    watch_cursor_parse(slice_of_string(text), &place));
-		CU_ASSERT_EQUAL(place.history, rows[i].history);
-		CU_ASSERT_EQUAL(place.sequence, rows[i].sequence);
-	}
 	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++)
-		CU_ASSERT_FALSE(
-		    watch_cursor_parse(slice_of_string(wrong[i]), &place));
+		CU_ASSERT_FALSE(watch_cursor_parse(
+		    slice_of_string(wrong[i]), &place, &memory));
+	for (size_t i = 0; i < sizeof(right) / sizeof(right[0]); i++) {
+		struct slice wanted = slice_of_string(right[i]);
+
+		CU_ASSERT_TRUE(watch_cursor_parse(wanted, &place, &memory));
+		CU_ASSERT_EQUAL(place.is_loading, i >= 2);
+		buffer_clear(&text, 0);
+		watch_cursor_append(&text, &place);
+		CU_ASSERT_TRUE(slice_equal(buffer_slice(&text), wanted));
+	}
+	CU_ASSERT_EQUAL(place.history, 0x5f0c9e3b2a77d4c1);
+	CU_ASSERT_EQUAL(place.sequence, 18447);
+	CU_ASSERT_TRUE(slice_equal(place.next_key, slice_of("a", 2)));
+	buffer_deinit(&memory);
+	buffer_deinit(&text);
 }
 
 static void
@@ -488,7 +522,8 @@ who_comes_again_goes_on_at_his_place(void)
 	await(&listener, 1);
 	expect(&listener, " gap @3");
 	leave(&listener);
-	place = (struct watch_cursor){place.history + 1, 1};
+	place =
+	    (struct watch_cursor){.history = place.history + 1, .sequence = 1};
 	listen(&fixture, &listener, "", &place);
 	await(&listener, 1);
 	expect(&listener, " gap @3");
@@ -570,11 +605,12 @@ long_values_are_read_from_the_store(void)
 	mini_put(
 	    &fixture.store, slice_of_string("a"), slice_of_string(value), 0);
 	mini_publish_sequence(&fixture.store);
+	fixture.sequence = fixture.store.sequence - 1;
 	put(&fixture, "a", NULL, true);
 	put(&fixture, "b", NULL, true);
 	publish(&fixture);
 	await(&listener, 2);
-	expect(&listener, " put a=vvvvvvvv set @1 put b= set @2");
+	expect(&listener, " put a=vvvvvvvv set @2 put b= set @3");
 	leave(&listener);
 	fixture_deinit(&fixture);
 }
