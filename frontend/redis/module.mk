@@ -10,6 +10,7 @@ $(call library,frontend/redis,\
     admin/resp_save.c admin/resp_server_admin.c admin/resp_slowlog.c \
     admin/resp_status.c admin/resp_sync.c admin/save_request.c \
     admin/status_request.c \
+    blocking/blocked_watch.c \
     blocking/pop_size.c blocking/resp_blocking.c blocking/returns.c \
     blocking/wait_table.c blocking/wait_turns.c blocking/waiter_claims.c \
     blocking/waiter_groups.c blocking/waiter_takes.c blocking/waiters.c \

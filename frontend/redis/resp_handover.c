@@ -8,7 +8,7 @@
  *                        prefix_delete scripts waited will_wait barrier save
  *                        query catalog_commit bridge status
  *   by their modules     feed subscriber waiter blocked_ms tracker
- *                        is_redirect_target owes_all
+ *                        is_redirect_target owes_all blocked_watch
  * Not passed, of struct resp_session:
  *   set up again         work draws
  *   derived              id is_subscriber

@@ -419,7 +419,7 @@ resp_answer(struct session *session, struct request *request)
 	answer = UNLIKELY(stat->is_watched)
 	    ? run_watched(resp, session, request)
 	    : run_checked(resp, session, request);
-	if (UNLIKELY(answer == ANSWER_SUBMITTED) && resp->waiter != NULL)
+	if (UNLIKELY(answer == ANSWER_SUBMITTED) && resp_is_blocked(resp))
 		request->is_last = request->is_pause = true;
 	if (answer == ANSWER_QUEUED || answer == ANSWER_SUBMITTED) {
 		resp_pipeline_limit(resp, request, answer);

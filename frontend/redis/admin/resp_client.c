@@ -59,7 +59,7 @@ print_flags(
 		out[size++] = 'P';
 	if (resp != NULL && resp->client.transaction != NULL)
 		out[size++] = 'x';
-	if (session->is_paused || (resp != NULL && resp->waiter != NULL))
+	if (session->is_paused || (resp != NULL && resp_is_blocked(resp)))
 		out[size++] = 'b';
 	if (resp != NULL && resp->tracker != NULL) {
 		out[size++] = 't';

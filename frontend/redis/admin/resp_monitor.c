@@ -34,7 +34,7 @@ resp_describe(struct session *session, const struct request *request,
 	    : call->database;
 	words->is_behind_calls = command->kind == KIND_EXEC;
 	words->has_no_calls =
-	    resp->waiter != NULL || resp->prefix_delete != NULL;
+	    resp_is_blocked(resp) || resp->prefix_delete != NULL;
 	keys = resp_keys_find(command, call->arguments, call->count);
 	for (uint32_t i = 0; i < call->count; i++) {
 		if (resp_is_secret(call->arguments, i))

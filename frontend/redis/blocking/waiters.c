@@ -26,6 +26,7 @@
 #include "frontend/core/session/session_settling.h"
 #include "frontend/core/watch/watch.h"
 #include "frontend/core/worker/front.h"
+#include "frontend/redis/blocking/blocked_watch.h"
 #include "frontend/redis/blocking/returns.h"
 #include "frontend/redis/blocking/wait_turns.h"
 #include "frontend/redis/blocking/waiters_private.h"
@@ -40,8 +41,6 @@
 
 /* Interval for checking whether replies have been sent. */
 #define SETTLE_MS 100u
-
-#define UNBLOCKED_TEXT "UNBLOCKED client unblocked via CLIENT UNBLOCK"
 
 /* Memory charged for a blocked command, in addition to its keys. */
 #define WAITER_BYTES 2048u
@@ -305,6 +304,16 @@ waiters_write_reply(struct buffer *reply, struct buffer *out)
 	}
 }
 
+void
+waiters_exclude_idle_time(struct session *session, uint64_t begun_ns)
+{
+	pending_writes_restart(&session->writes, begun_ns);
+	if (session->delayed_ns != 0)
+		session->delayed_ns = begun_ns;
+	if (session->held_ns != 0)
+		session->held_ns = begun_ns;
+}
+
 /*
  * The time for which a client waited for elements is not latency: neither of
  * its command, nor of the requests that it pipelined after that command. A pop
@@ -318,13 +327,10 @@ exclude_idle_time(const struct waiter *waiter)
 	    ? loop_now_ns(session->front->loop)
 	    : waiter->begun_ns;
 
-	pending_writes_restart(&session->writes, begun_ns);
-	if (!waiter->has_waited)
-		return;
-	if (session->delayed_ns != 0)
-		session->delayed_ns = begun_ns;
-	if (session->held_ns != 0)
-		session->held_ns = begun_ns;
+	if (waiter->has_waited)
+		waiters_exclude_idle_time(session, begun_ns);
+	else
+		pending_writes_restart(&session->writes, begun_ns);
 }
 
 /* Sends the reply and unblocks the client. This call may free the session. */
@@ -357,7 +363,7 @@ waiter_answer_nothing(struct waiter *waiter)
 	if (waiter->reply_bytes > 0)
 		session_replies_release(waiter->resp->session);
 	if (waiter->end == WAITER_UNBLOCKED)
-		resp_write_error(&waiter->reply, UNBLOCKED_TEXT);
+		resp_write_error(&waiter->reply, WAITERS_UNBLOCKED_TEXT);
 	else if (waiter->end != WAITER_DENIED)
 		resp_write_null_array(
 		    &waiter->reply, waiter->pending.is_resp3 ? 3 : 2);
@@ -624,6 +630,10 @@ waiters_unblock(struct resp *resp, bool is_error)
 {
 	struct waiter *waiter = resp->waiter;
 
+	if (resp->blocked_watch != NULL) {
+		blocked_watch_unblock(resp->blocked_watch, is_error);
+		return true;
+	}
 	if (waiter == NULL || waiter->end != WAITER_STAYS)
 		return false;
 	waiter->end = is_error ? WAITER_UNBLOCKED : WAITER_TIMED_OUT;
@@ -659,6 +669,8 @@ waiters_on_gone(struct session *session, uint64_t sent_bytes)
 	struct waiter *waiter = resp->waiter;
 
 	take_back(waiters, resp, sent_bytes);
+	if (resp->blocked_watch != NULL)
+		blocked_watch_unblock(resp->blocked_watch, true);
 	if (waiter == NULL)
 		return;
 	waiter->end = WAITER_GONE;
@@ -678,6 +690,7 @@ waiters_forget(struct resp *resp)
 	struct waiter *waiter = resp->waiter;
 
 	wakeup_barrier_forget(resp);
+	blocked_watch_close(resp->blocked_watch);
 	if (waiter == NULL)
 		return;
 	leave(waiter);
@@ -754,6 +767,10 @@ waiters_report(const struct resp *resp, struct session_progress *out)
 	/* A command from the previous handover has to block here first. */
 	if (session_is_replaying(resp->session))
 		out->is_in_request = out->is_blocked = true;
+	if (resp->blocked_watch != NULL) {
+		out->is_blocked = true;
+		out->is_parked = blocked_watch_is_parked(resp->blocked_watch);
+	}
 	if (waiter == NULL)
 		return;
 	out->is_blocked = true;
@@ -787,17 +804,22 @@ waiters_code(struct resp *resp, struct state_coder *coder)
 	const struct waiter *waiter = resp->waiter;
 	struct buffer text = {0};
 	struct slice request;
+	uint64_t since_ms = 0;
 	bool is_muted;
 
-	if (!state_flag(coder, waiter != NULL))
+	if (!state_flag(coder, resp_is_blocked(resp)))
 		return;
-	if (waiter != NULL)
+	if (waiter != NULL) {
 		write_request(&waiter->call, &text);
+		since_ms = waiter->since_ms;
+	} else if (resp->blocked_watch != NULL) {
+		since_ms =
+		    blocked_watch_write_request(resp->blocked_watch, &text);
+	}
 	request = state_bytes(coder, buffer_slice(&text), SIZE_MAX);
-	resp->blocked_ms =
-	    state_past(coder, waiter != NULL ? waiter->since_ms : 0);
-	is_muted =
-	    state_flag(coder, waiter != NULL && is_reply_muted(resp->session));
+	resp->blocked_ms = state_past(coder, since_ms);
+	is_muted = state_flag(
+	    coder, resp_is_blocked(resp) && is_reply_muted(resp->session));
 	buffer_deinit(&text);
 	if (!state_require(coder, resp->client.transaction == NULL))
 		return;

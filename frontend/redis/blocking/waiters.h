@@ -12,6 +12,9 @@
  * pop. If the client disconnects before any byte of the reply is sent, the
  * element is pushed back.
  *
+ * The functions for unblocking and for handovers also cover KV.WATCH
+ * (blocked_watch.h).
+ *
  * Failure    A write that was certainly not applied is retried: neither an
  *            unavailable store nor a change of leader unblocks a client.
  * Limits     Those of client_memory.h; session_memory.h for replies to XREAD.
@@ -24,6 +27,8 @@
 #include <stdint.h>
 
 #include "frontend/core/worker/request.h"
+
+#define WAITERS_UNBLOCKED_TEXT "UNBLOCKED client unblocked via CLIENT UNBLOCK"
 
 struct batch_mark;
 struct front;
@@ -69,6 +74,12 @@ bool waiters_on_message(struct waiters *waiters, const struct message *message);
 
 /* Call when the session is freed. */
 void waiters_forget(struct resp *resp);
+
+/*
+ * Makes the latency of a blocked command, and of the requests that the client
+ * has pipelined after it, count from `begun_ns`.
+ */
+void waiters_exclude_idle_time(struct session *session, uint64_t begun_ns);
 
 /* Appends the reply to a blocked client to `out`; it may take the buffer. */
 void waiters_write_reply(struct buffer *reply, struct buffer *out);

@@ -35,7 +35,7 @@ should_disconnect(
 	if (session->identity.is_operator || session->is_bridge ||
 	    resp->client.consistency == CONSISTENCY_LOCAL)
 		return false;
-	if (session->writes.count > 0 && resp->waiter == NULL)
+	if (session->writes.count > 0 && !resp_is_blocked(resp))
 		return now_ms >= isolation->since_ms + RESULTS_MS;
 	return resp->client.is_subscriber ||
 	    needs_majority(resp, reads_locally) ||

@@ -12,6 +12,7 @@
 #include "common/protocols/resp/resp_parser.h"
 #include "frontend/core/call/tcp_shared.h"
 
+struct blocked_watch;
 struct bus_question;
 struct cursor_write;
 struct prefix_delete;
@@ -118,7 +119,15 @@ struct resp {
 	struct indexer_query *query; /* likewise */
 	struct catalog_commit *catalog_commit; /* a running FT.CREATE, say */
 	struct resp_bridge bridge;
+	struct blocked_watch *blocked_watch; /* a running KV.WATCH */
 };
+
+/* Returns true if the client waits in a blocking command. */
+static inline bool
+resp_is_blocked(const struct resp *resp)
+{
+	return resp->waiter != NULL || resp->blocked_watch != NULL;
+}
 
 /* Whether the command at hand may wait for others: it is none of a MULTI. */
 static inline bool

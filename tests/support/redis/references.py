@@ -54,6 +54,8 @@ ROWS = [
     ("kv.status", ANY, ()),
     # Likewise: tests/system/locks/test_renewals.
     ("kv.sequence", ANY, ()),
+    # Likewise: tests/system/watch/test_redis_watch.
+    ("kv.watch", ANY, ()),
     # No packaged server has the JSON module: tests/system/json.
     ("json.*", ANY, ()),
     # Nor a current search module: tests/system/search.

@@ -6,6 +6,7 @@
 #include "common/protocols/access/user.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/refusals.h"
+#include "frontend/redis/commands/keys/resp_prefix.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/transactions/resp_transaction.h"
 #include "frontend/redis/commands/stored_parameters.h"
@@ -133,8 +134,10 @@ check_data(
 		    : ACCESS_NO_DATABASE;
 	if (command->keys[0].form == SPEC_PREFIX) {
 		*object = call->arguments[1];
-		is_allowed = may_use_prefix(
-		    call, user, *object, rights_for(command->keys[0].uses));
+		is_allowed = resp_prefix_is_key(call)
+		    ? user_may_use(user, call->database, *object, KEY_READ)
+		    : may_use_prefix(call, user, *object,
+			  rights_for(command->keys[0].uses));
 	} else if (!resp_names_keys(command)) {
 		is_allowed = may_run_whole(call, user);
 	} else {

@@ -98,6 +98,12 @@ resp_prefix_is_dry_run(const struct resp_call *call)
 }
 
 bool
+resp_prefix_is_key(const struct resp_call *call)
+{
+	return call->command->kind == KIND_KV_WATCH && has_option(call, "key");
+}
+
+bool
 resp_prefix_is_local(const struct resp_call *call)
 {
 	return has_option(call, "local");

@@ -1,5 +1,5 @@
 /*
- * resp_prefix - the arguments of KV.LIST and KV.DELPREFIX, for routing.
+ * resp_prefix - the arguments of the commands on a prefix, for routing.
  */
 #ifndef FRONTEND_REDIS_COMMANDS_KEYS_RESP_PREFIX_H
 #define FRONTEND_REDIS_COMMANDS_KEYS_RESP_PREFIX_H
@@ -13,5 +13,8 @@ bool resp_prefix_is_dry_run(const struct resp_call *call);
 
 /* Returns true if the command has the option LOCAL: only this shard's keys. */
 bool resp_prefix_is_local(const struct resp_call *call);
+
+/* Returns true for a KV.WATCH whose first argument is a key, not a prefix. */
+bool resp_prefix_is_key(const struct resp_call *call);
 
 #endif

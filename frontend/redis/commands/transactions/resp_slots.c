@@ -80,7 +80,9 @@ resp_shard_slot(const struct resp_call *call)
 	if (call->database != 0)
 		return SLOT_OTHER_DATABASES;
 	if (command->keys[0].form == SPEC_PREFIX && !resp_prefix_is_local(call))
-		return slot_of_prefix(0, call->arguments[1]);
+		return resp_prefix_is_key(call)
+		    ? slot_of_key(0, call->arguments[1])
+		    : slot_of_prefix(0, call->arguments[1]);
 	slot = resp_slot_of(call);
 	return slot == SLOT_NONE ? SLOT_LOCAL : slot;
 }

@@ -162,6 +162,8 @@ find_forbidden(const struct resp_call *call)
 	/* It waits for other processes, which a step of an EXEC cannot do. */
 	if (command->kind == KIND_KV_STATUS)
 		return "KV.STATUS";
+	if (command->kind == KIND_KV_WATCH)
+		return "KV.WATCH";
 	if ((flags & CMD_PUSHES) != 0)
 		return "subscribing";
 	/* The reply to EXEC would have fewer elements than it announces. */
