@@ -2,10 +2,12 @@
 
 import http.client
 import json
+import time
 import urllib.parse
 
 from support.clients.http_client import HttpError, authorization, bytes_of
 from support.nodes.node import PATIENCE
+from support.polling import is_overdue
 
 ENDED = (ConnectionError, http.client.HTTPException)
 
@@ -20,11 +22,15 @@ class Watch:
             query.update(prefix=prefix)
         self.connection = http.client.HTTPConnection(*address,
                                                      timeout=PATIENCE)
-        self.connection.request(
-            "GET", "/-/watch?" + urllib.parse.urlencode(query), None,
-            dict(authorization(user), **(headers or {})))
-        self.socket = self.connection.sock
-        self.response = self.connection.getresponse()
+        try:
+            self.connection.request(
+                "GET", "/-/watch?" + urllib.parse.urlencode(query), None,
+                dict(authorization(user), **(headers or {})))
+            self.socket = self.connection.sock
+            self.response = self.connection.getresponse()
+        except (OSError, http.client.HTTPException):
+            self.connection.close()
+            raise
         if self.response.status != 200:
             status, body = self.response.status, self.response.read()
             self.close()
@@ -46,11 +52,13 @@ class Watch:
 
     def changes(self, count):
         """Returns the next `count` changes, skipping cursor events."""
-        found = []
+        found, started = [], time.monotonic()
         while len(found) < count:
             event = self.next()
             if event["event"] != "place":
                 found.append(event)
+                started = time.monotonic()
+            assert not is_overdue(started, PATIENCE), "only heartbeats arrive"
         return found
 
 

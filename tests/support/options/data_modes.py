@@ -254,6 +254,8 @@ MODES = [
          Differs("--escaped", words=r"scan '\x61'")),
     Mode("count" + NODE, Keys, *COUNT, "--delimiter :", ESCAPED_PREFIX),
     Mode("watch --after {place} --count 2" + NODE, Changes, *WATCH,
+         Differs("--key b", omit="--count", beside="--count 1"),
+         Sooner("--initial", omit="--after"),
          Differs("--prefix a"), Sooner("--escaped", beside=r"--prefix '\x61'"),
          Sooner("--shard 2", words="watch", instead="--shard 1",
                 beside="--after ''", fixture=ShardedTraffic)),

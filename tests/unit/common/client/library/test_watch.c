@@ -141,6 +141,37 @@ events_have_what_their_kind_has(void)
 	fixture_close(&fixture);
 }
 
+static bool
+run_initial_key(struct memory_watch *watch, const struct frame_request *request,
+    struct buffer *out)
+{
+	struct frame_reply_list list;
+
+	CU_ASSERT_EQUAL(request->flags, FRAME_ONE_KEY | FRAME_INITIAL_KEYS);
+	frame_reply_list_begin(&list, out, FRAME_OPCODE_WATCH, request->id);
+	frame_reply_list_add_event(
+	    &list, &(struct frame_event){.kind = FRAME_EVENT_RESET});
+	frame_reply_list_add_event(
+	    &list, &(struct frame_event){.kind = FRAME_EVENT_SYNCED});
+	frame_reply_list_end(&list);
+	return true;
+}
+
+static void
+flags_select_one_key_and_the_present_keys(void)
+{
+	struct memory_watch watch = {run_initial_key};
+	struct fixture fixture = fixture_create(&watch);
+	struct kvstore_watcher *watcher = kvstore_watch_with(fixture.store,
+	    kvstore_text("k"), NULL, KVSTORE_WATCH_KEY | KVSTORE_WATCH_INITIAL);
+	const struct kvstore_event *event;
+
+	NEXT(KVSTORE_EVENT_RESET);
+	NEXT(KVSTORE_EVENT_SYNCED);
+	kvstore_watch_close(watcher);
+	fixture_close(&fixture);
+}
+
 static void
 what_cannot_be_watched_is_said(void)
 {
@@ -177,6 +208,7 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(events_have_what_their_kind_has),
+	    SUITE_CASE(flags_select_one_key_and_the_present_keys),
 	    SUITE_CASE(what_cannot_be_watched_is_said),
 	};
 
