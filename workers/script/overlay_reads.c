@@ -341,5 +341,6 @@ get_unchecked(void *context, unsigned database, struct slice name,
 struct tcp_store
 overlay_unchecked_reads(struct overlay *overlay)
 {
-	return (struct tcp_store){.context = overlay, .get = get_unchecked};
+	return (struct tcp_store){
+	    .context = overlay, .get = get_unchecked, .ask = get_unchecked};
 }
