@@ -13,7 +13,7 @@
 #include "common/codec/utf8.h"
 #include "common/engine/document/document_names.h"
 #include "common/engine/document/document_number.h"
-#include "common/engine/document/document_scan.h"
+#include "common/codec/json_scan.h"
 
 /* A larger object needs an index to find repeated names. */
 #define SMALL_OBJECT_MEMBERS 64U

@@ -6,7 +6,7 @@
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
-#include "common/engine/document/document_scan.h"
+#include "common/codec/json_scan.h"
 #include "common/engine/document/document_value.h"
 
 bool

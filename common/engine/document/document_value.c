@@ -1,7 +1,7 @@
 #include "common/engine/document/document_value.h"
 
 #include "common/base/text.h"
-#include "common/engine/document/document_scan.h"
+#include "common/codec/json_scan.h"
 
 enum document_kind
 document_kind(struct slice value)

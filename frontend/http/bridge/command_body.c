@@ -5,7 +5,7 @@
 #include "common/codec/base64.h"
 #include "common/codec/encoding.h"
 #include "common/codec/utf8.h"
-#include "common/engine/document/document_scan.h"
+#include "common/codec/json_scan.h"
 #include "common/engine/types/json/json_token.h"
 #include "frontend/http/writes/http_json.h"
 

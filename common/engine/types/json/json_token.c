@@ -1,7 +1,7 @@
 #include "common/engine/types/json/json_token.h"
 
 #include "common/base/text.h"
-#include "common/engine/document/document_scan.h"
+#include "common/codec/json_scan.h"
 
 /* Up to the closing quote, or to the end of the line; 0: neither is there. */
 static size_t

@@ -1,11 +1,11 @@
 /*
- * document_scan - finds special bytes in JSON text, 16 bytes at a time.
+ * json_scan - finds special bytes in JSON text, 16 bytes at a time.
  *
  * Each function returns the first such byte from `at` on, or `end`. The
  * compiler turns the vectors into SSE2 or NEON instructions.
  */
-#ifndef COMMON_ENGINE_DOCUMENT_DOCUMENT_SCAN_H
-#define COMMON_ENGINE_DOCUMENT_DOCUMENT_SCAN_H
+#ifndef COMMON_CODEC_JSON_SCAN_H
+#define COMMON_CODEC_JSON_SCAN_H
 
 #include <stdint.h>
 #include <string.h>
