@@ -110,7 +110,8 @@ buffer_append_slice(struct buffer *buffer, struct slice bytes)
 void
 buffer_append_byte(struct buffer *buffer, uint8_t byte)
 {
-	buffer_append(buffer, &byte, 1);
+	*buffer_reserve(buffer, 1) = byte;
+	buffer->end++;
 }
 
 void
@@ -126,22 +127,30 @@ buffer_append_prefix_end(struct buffer *buffer, struct slice prefix)
 void
 buffer_printf(struct buffer *buffer, const char *format, ...)
 {
+	/* Many calls append a literal, for which vsnprintf() is far slower. */
+	size_t size = (size_t)(strchrnul(format, '%') - format);
+	char *place = (char *)buffer_reserve(buffer, size + 1);
 	size_t room = buffer->capacity - buffer->end;
 	va_list arguments;
-	va_list again;
-	int size;
+	int printed;
 
+	if (format[size] == '\0') {
+		memcpy(place, format, size + 1);
+		buffer->end += size;
+		return;
+	}
 	va_start(arguments, format);
-	va_copy(again, arguments);
-	size = vsnprintf(room > 0 ? (char *)buffer->data + buffer->end : NULL,
-	    room, format, arguments);
+	printed = vsnprintf(place, room, format, arguments);
 	va_end(arguments);
-	CHECK(size >= 0);
-	if ((size_t)size >= room)
-		vsnprintf((char *)buffer_reserve(buffer, (size_t)size + 1),
-		    (size_t)size + 1, format, again);
-	va_end(again);
-	buffer_commit(buffer, (size_t)size);
+	CHECK(printed >= 0);
+	size = (size_t)printed;
+	if (size >= room) {
+		va_start(arguments, format);
+		vsnprintf((char *)buffer_reserve(buffer, size + 1), size + 1,
+		    format, arguments);
+		va_end(arguments);
+	}
+	buffer->end += size;
 }
 
 void

@@ -3,11 +3,8 @@
 #include <inttypes.h>
 
 #include "common/base/check.h"
-#include "common/codec/integer.h"
+#include "common/codec/json_scan.h"
 #include "common/codec/utf8.h"
-
-#define ONES 0x0101010101010101u
-#define TOPS 0x8080808080808080u
 
 /* Size of the escape of each ASCII byte; 1: none is needed. */
 static size_t
@@ -27,42 +24,28 @@ escaped_size(uint8_t byte)
 	}
 }
 
-/* Top bits are set somewhere if a byte of `word` needs a closer look. */
-static uint64_t
-needs_look(uint64_t word)
-{
-	uint64_t quote = word ^ (ONES * '"');
-	uint64_t backslash = word ^ (ONES * '\\');
-
-	/* A byte less than n borrows from its top bit when n is taken. */
-	return (word | (word - ONES * 0x20) | (quote - ONES) |
-		   (backslash - ONES)) &
-	    TOPS;
-}
-
 bool
 json_text_measure(struct slice bytes, size_t *size)
 {
 	size_t more = 0; /* bytes that escapes add */
-	size_t at = 0;
+	const uint8_t *at = bytes.data;
+	const uint8_t *end;
 
-	while (at < bytes.size) {
-		size_t sequence;
+	*size = 0;
+	if (bytes.size == 0)
+		return true;
+	end = at + bytes.size;
+	while ((at = scan_past_plain_ascii(at, end)) < end) {
+		if (*at < 0x80)
+			more += escaped_size(*at++) - 1;
+		while (at < end && *at >= 0x80) {
+			size_t sequence =
+			    utf8_sequence_size(at, (size_t)(end - at));
 
-		if (bytes.size - at >= 8 &&
-		    needs_look(u64_load(bytes.data + at)) == 0) {
-			at += 8;
-			continue;
+			if (sequence == 0)
+				return false;
+			at += sequence;
 		}
-		if (bytes.data[at] < 0x80) {
-			more += escaped_size(bytes.data[at]) - 1;
-			at++;
-			continue;
-		}
-		sequence = utf8_sequence_size(bytes.data + at, bytes.size - at);
-		if (sequence == 0)
-			return false;
-		at += sequence;
 	}
 	*size = bytes.size + more;
 	return true;
@@ -74,10 +57,6 @@ escape(uint8_t *to, uint8_t byte)
 	static const char digits[] = "0123456789abcdef";
 	static const char letters[] = "btn?fr"; /* from 0x08 */
 
-	if (escaped_size(byte) == 1) {
-		*to++ = byte;
-		return to;
-	}
 	*to++ = '\\';
 	if (escaped_size(byte) == 2) {
 		*to++ = byte >= 0x20 ? byte : (uint8_t)letters[byte - 0x08];
@@ -93,7 +72,8 @@ uint8_t *
 json_text_write(uint8_t *to, struct slice bytes, size_t size)
 {
 	uint8_t *end = to + size;
-	size_t at = 0;
+	const uint8_t *at = bytes.data;
+	const uint8_t *bytes_end;
 
 	CHECK(size >= bytes.size);
 	if (size == bytes.size) {
@@ -101,15 +81,15 @@ json_text_write(uint8_t *to, struct slice bytes, size_t size)
 			memcpy(to, bytes.data, size);
 		return end;
 	}
-	while (at < bytes.size) {
-		if (bytes.size - at >= 8 &&
-		    needs_look(u64_load(bytes.data + at)) == 0) {
-			memcpy(to, bytes.data + at, 8);
-			to += 8;
-			at += 8;
-			continue;
-		}
-		to = escape(to, bytes.data[at++]);
+	bytes_end = at + bytes.size;
+	while (at < bytes_end) {
+		const uint8_t *special = scan_to_escaped(at, bytes_end);
+
+		to = mempcpy(to, at, (size_t)(special - at));
+		if (special == bytes_end)
+			break;
+		to = escape(to, *special);
+		at = special + 1;
 	}
 	CHECK(to == end);
 	return end;
@@ -141,7 +121,9 @@ json_text_append(struct buffer *out, struct slice bytes)
 void
 json_member_text(struct buffer *out, const char *name, const char *text)
 {
-	buffer_printf(out, ",\"%s\":", name);
+	buffer_append(out, ",\"", 2);
+	buffer_append(out, name, strlen(name));
+	buffer_append(out, "\":", 2);
 	json_text_append(out, slice_of_string(text));
 }
 

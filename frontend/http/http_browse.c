@@ -174,7 +174,7 @@ reply_page(struct http_call *call, struct request *request,
 		return http_call_refuse(call, request);
 	}
 	buffer_clear(body, HTTP_PAGE_BYTES);
-	buffer_printf(body, "{\"etag\":\"%" PRIu64 "\"", entry.sequence);
+	http_reply_etag(body, '{', entry.sequence);
 	http_reply_ttl(body, entry.ttl_ms);
 	status = is_elements
 	    ? http_elements_append(body, value, query, bounds, &err)

@@ -367,8 +367,8 @@ write_found(struct http_tools *tools, struct slice key,
 		buffer_printf(body, ",\"found\":false}");
 		return;
 	}
-	buffer_printf(
-	    body, ",\"found\":true,\"etag\":\"%" PRIu64 "\"", entry->sequence);
+	buffer_printf(body, ",\"found\":true");
+	http_reply_etag(body, ',', entry->sequence);
 	if (is_omitted) {
 		buffer_printf(body, ",\"omitted\":true");
 	} else {

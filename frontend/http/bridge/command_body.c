@@ -4,8 +4,7 @@
 #include "common/base/text.h"
 #include "common/codec/base64.h"
 #include "common/codec/encoding.h"
-#include "common/codec/utf8.h"
-#include "common/codec/json_scan.h"
+#include "common/codec/json_quoted.h"
 #include "common/engine/types/json/json_token.h"
 #include "frontend/http/writes/http_json.h"
 
@@ -19,9 +18,6 @@ struct decoder {
 	size_t word_count; /* of all commands */
 	command_body_skip_fn *skip;
 };
-
-/* The characters that may follow a backslash, except u. */
-static const char escapes[] = "\"\\/bfnrt";
 
 static bool
 refuse_body(struct decoder *decoder, const char *expected)
@@ -43,93 +39,23 @@ refuse_count(struct decoder *decoder, const char *things, unsigned limit)
 	return false;
 }
 
-static bool
+static inline bool
 accept_token(struct decoder *decoder, const char *token)
 {
 	decoder->rest = text_skip_whitespace(decoder->rest);
 	return text_take(&decoder->rest, token);
 }
 
-/* Consumes \uXXXX, and returns its code unit; -1 for anything else. */
-static int32_t
-consume_code_unit(struct slice *text)
-{
-	int high;
-	int low;
-
-	if (!text_take(text, "\\u") || (high = text_hex_byte(*text)) < 0 ||
-	    (low = text_hex_byte(text_behind(*text, 2))) < 0)
-		return -1;
-	*text = text_behind(*text, 4);
-	return high * 256 + low;
-}
-
-/* An unpaired surrogate has no UTF-8, so it is refused and not replaced. */
-static bool
-decode_escape(struct slice *text, struct buffer *out)
-{
-	const char *letter = text->size > 1
-	    ? memchr(escapes, text->data[1], sizeof(escapes) - 1)
-	    : NULL;
-	int32_t code;
-
-	if (letter != NULL) {
-		buffer_append(out, &"\"\\/\b\f\n\r\t"[letter - escapes], 1);
-		*text = text_behind(*text, 2);
-		return true;
-	}
-	code = consume_code_unit(text);
-	if (code < 0 || (code >= 0xdc00 && code < 0xe000))
-		return false;
-	if (code >= 0xd800 && code < 0xdc00) {
-		int32_t low = consume_code_unit(text);
-
-		if (low < 0xdc00 || low >= 0xe000)
-			return false;
-		code = 0x10000 + (code - 0xd800) * 1024 + (low - 0xdc00);
-	}
-	buffer_commit(out,
-	    utf8_encode((uint32_t)code, buffer_reserve(out, UTF8_BYTES_MAX)));
-	return true;
-}
-
-/* Consumes the characters of a string that stand for themselves. */
-static struct slice
-consume_plain(struct slice *text)
-{
-	const uint8_t *end = text->data + text->size;
-	const uint8_t *at = text->data;
-	struct slice plain;
-	size_t size = 0;
-
-	do {
-		at = scan_past_plain_ascii(at + size, end);
-		size =
-		    at < end ? utf8_sequence_size(at, (size_t)(end - at)) : 0;
-	} while (size > 0);
-	plain = slice_of(text->data, (size_t)(at - text->data));
-	*text = text_behind(*text, plain.size);
-	return plain;
-}
-
 /* Begins after the opening quote. */
 static bool
 decode_string(struct decoder *decoder, struct slice *out)
 {
-	struct buffer *bytes = &decoder->scratch;
-	struct slice *rest = &decoder->rest;
+	const uint8_t *start = decoder->rest.data;
 
-	*out = consume_plain(rest);
-	if (text_take(rest, "\""))
-		return true;
-	buffer_replace(bytes, *out);
-	while (!text_take(rest, "\"")) {
-		if (rest->size == 0 || rest->data[0] != '\\' ||
-		    !decode_escape(rest, bytes))
-			return refuse_body(decoder, "a JSON string in UTF-8");
-		buffer_append_slice(bytes, consume_plain(rest));
-	}
-	*out = arena_dup(&decoder->memory, buffer_slice(bytes));
+	if (!json_quoted_decode(&decoder->rest, &decoder->scratch, out))
+		return refuse_body(decoder, "a JSON string in UTF-8");
+	if (out->data != start)
+		*out = arena_dup(&decoder->memory, *out);
 	return true;
 }
 
@@ -206,36 +132,19 @@ decode_command(struct decoder *decoder, command_body_fn *visit, void *context)
 	    : refuse_body(decoder, "a comma or ]");
 }
 
-/* Begins after the opening quote. JSON allows an unpaired surrogate. */
-static bool
-skip_string(struct slice *text)
-{
-	for (;;) {
-		(void)consume_plain(text);
-		if (text_take(text, "\""))
-			return true;
-		if (text->size < 2 || text->data[0] != '\\')
-			return false;
-		if (memchr(escapes, text->data[1], sizeof(escapes) - 1) != NULL)
-			*text = text_behind(*text, 2);
-		else if (consume_code_unit(text) < 0)
-			return false;
-	}
-}
-
 static bool
 skip_scalar(struct decoder *decoder)
 {
 	return accept_token(decoder, "\"")
-	    ? skip_string(&decoder->rest)
+	    ? json_quoted_skip(&decoder->rest)
 	    : accept_token(decoder, "null") || consume_literal(&decoder->rest);
 }
 
 static bool
 skip_name(struct decoder *decoder)
 {
-	return accept_token(decoder, "\"") && skip_string(&decoder->rest) &&
-	    accept_token(decoder, ":");
+	return accept_token(decoder, "\"") &&
+	    json_quoted_skip(&decoder->rest) && accept_token(decoder, ":");
 }
 
 /* The scratch buffer has a byte for each open container, set for an object. */

@@ -454,6 +454,19 @@ http_reply_continue(struct buffer *out)
 	buffer_append(out, text, sizeof(text) - 1);
 }
 
+#define ETAG_HEAD "\"etag\":\""
+
+void
+http_reply_etag(struct buffer *out, char before, uint64_t sequence)
+{
+	uint8_t *start =
+	    buffer_reserve(out, sizeof(ETAG_HEAD) + DECIMAL_BYTES_MAX + 1);
+	uint8_t *to = PUT(put(start, &before, 1), ETAG_HEAD);
+
+	to = PUT(put_number(to, sequence), "\"");
+	buffer_commit(out, (size_t)(to - start));
+}
+
 void
 http_reply_ttl(struct buffer *out, uint64_t ttl_ms)
 {

@@ -77,6 +77,9 @@ void http_reply_problem(
 /* The interim response that lets a client send its body. */
 void http_reply_continue(struct buffer *out);
 
+/* Appends `before`, and then "etag":"7". */
+void http_reply_etag(struct buffer *out, char before, uint64_t sequence);
+
 /* ,"ttl":1.5 unless `ttl_ms` is 0. */
 void http_reply_ttl(struct buffer *out, uint64_t ttl_ms);
 

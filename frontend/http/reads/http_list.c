@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "common/base/mem.h"
+#include "common/codec/json_text.h"
 #include "common/base/word.h"
 #include "common/engine/lsm/view/view_scan.h"
 #include "common/engine/types/json/value_json.h"
@@ -208,15 +209,14 @@ entry_add(
 		buffer_append_byte(body, ',');
 	buffer_append_byte(body, '{');
 	value_json_append_text(body, "key", key);
-	buffer_printf(body, ",\"etag\":\"%" PRIu64 "\"", entry->sequence);
+	http_reply_etag(body, ',', entry->sequence);
 	if (list->has_values &&
 	    (value_type_is_inline_string(entry->type) ||
 		entry->value.size > 0)) {
 		buffer_append_byte(body, ',');
 		value_json_append(body, entry->type, entry->value);
 	} else if (!value_type_is_string(entry->type)) {
-		buffer_printf(
-		    body, ",\"type\":\"%s\"", value_type_name(entry->type));
+		json_member_text(body, "type", value_type_name(entry->type));
 	}
 	http_reply_ttl(body, entry->ttl_ms);
 	buffer_append_byte(body, '}');
@@ -266,6 +266,18 @@ finish(struct http_list *list, bool is_end)
 	buffer_printf(body, "\"}\n");
 }
 
+static enum status
+load_value(struct list_run *run, struct tcp_entry *entry, bool is_omitted)
+{
+	if (run->types->hidden != 0 &&
+	    rights_check_type(run->types, entry->type, run->err) != STATUS_OK)
+		return run->err->code;
+	return is_omitted
+	    ? STATUS_OK
+	    : value_complete(&run->store, entry, HTTP_ELEMENTS_BYTES_MAX, true,
+		  &run->list->whole, run->err);
+}
+
 /*
  * A large value is gathered only now. What no page has room for is named
  * without its value.
@@ -275,7 +287,7 @@ entry_take(struct list_run *run, struct tcp_entry entry)
 {
 	struct http_list *list = run->list;
 	struct slice name = entry.key;
-	size_t size = value_size(&run->store, &entry);
+	size_t size = list->has_values ? value_size(&run->store, &entry) : 0;
 	bool is_omitted = size > HTTP_ELEMENTS_BYTES_MAX;
 
 	if (list->count > 0 &&
@@ -286,12 +298,8 @@ entry_take(struct list_run *run, struct tcp_entry entry)
 		entry.value = SLICE_EMPTY;
 	if (key_level_common_prefix(&list->level, name).size > 0) {
 		prefix_add(list, name);
-	} else if ((list->has_values && run->types->hidden != 0 &&
-		       rights_check_type(run->types, entry.type, run->err) !=
-			   STATUS_OK) ||
-	    (!is_omitted &&
-		value_complete(&run->store, &entry, HTTP_ELEMENTS_BYTES_MAX,
-		    true, &list->whole, run->err) != STATUS_OK)) {
+	} else if (list->has_values &&
+	    load_value(run, &entry, is_omitted) != STATUS_OK) {
 		return run->err->code == STATUS_COLD ? TAKES_LATER
 						     : TAKES_FAILED;
 	} else {

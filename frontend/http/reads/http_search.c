@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "common/base/mem.h"
+#include "common/codec/json_text.h"
 #include "common/base/text.h"
 #include "common/codec/glob.h"
 #include "common/engine/lsm/view/view_scan.h"
@@ -109,7 +110,7 @@ append_match(struct turn *turn, struct slice key, const struct entry *entry)
 
 	buffer_printf(body, search->matches++ > 0 ? ",{" : "{");
 	value_json_append_text(body, "key", key);
-	buffer_printf(body, ",\"type\":\"%s\"", value_type_name(entry->type));
+	json_member_text(body, "type", value_type_name(entry->type));
 	http_reply_ttl(body, tcp_reader_entry(turn->reader, entry).ttl_ms);
 	buffer_append_byte(body, '}');
 	search->is_full = search->matches == search->query->limit ||

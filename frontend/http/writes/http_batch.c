@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/engine/types/elements.h"
 #include "frontend/http/message/http_conditions.h"
+#include "frontend/http/message/http_reply.h"
 #include "frontend/http/writes/http_json.h"
 #include "frontend/http/message/http_ttl.h"
 #include "frontend/http/writes/http_value.h"
@@ -357,12 +358,12 @@ http_batch_write_result(struct buffer *out, enum command_op op,
 	switch (op) {
 	case COMMAND_PUT:
 	case COMMAND_EXTENSION:
-		buffer_printf(out, "{\"etag\":\"%" PRIu64 "\"}", sequence);
+		http_reply_etag(out, '{', sequence);
+		buffer_append_byte(out, '}');
 		break;
 	case COMMAND_INCREMENT:
-		buffer_printf(out,
-		    "{\"etag\":\"%" PRIu64 "\",\"number\":%" PRId64 "}",
-		    sequence, result->integer);
+		http_reply_etag(out, '{', sequence);
+		buffer_printf(out, ",\"number\":%" PRId64 "}", result->integer);
 		break;
 	case COMMAND_DELETE:
 		buffer_printf(out, "{\"deleted\":%s}",

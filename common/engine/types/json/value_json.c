@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
+#include "common/codec/json_text.h"
 #include "common/engine/types/json/element_json.h"
 #include "common/engine/types/json/type_json.h"
 #include "common/engine/types/opaque.h"
@@ -14,15 +15,22 @@
 void
 value_json_append_text(struct buffer *out, const char *name, struct slice bytes)
 {
-	bool is_text = element_json_is_string(bytes);
+	size_t name_size = strlen(name);
+	size_t size;
+	uint8_t *start;
+	uint8_t *to;
 
-	buffer_append_byte(out, '"');
-	buffer_append(out, name, strlen(name));
-	if (is_text)
-		buffer_append(out, "\":", 2);
-	else
-		buffer_append(out, "_b64\":", 6);
-	element_json_append_string(out, bytes, is_text);
+	if (!json_text_measure(bytes, &size)) {
+		buffer_printf(out, "\"%s_b64\":", name);
+		element_json_append_string(out, bytes, false);
+		return;
+	}
+	start = buffer_reserve(out, name_size + size + strlen("\"\":\"\""));
+	*start = '"';
+	to = mempcpy(mempcpy(start + 1, name, name_size), "\":\"", 3);
+	to = json_text_write(to, bytes, size);
+	*to++ = '"';
+	buffer_commit(out, (size_t)(to - start));
 }
 
 bool

@@ -108,6 +108,22 @@ buffer_content_survives_growing_and_consuming(void)
 }
 
 static void
+printed_text_may_end_anywhere_near_the_capacity(void)
+{
+	for (int size = 0; size < 1100; size++) {
+		struct buffer buffer = {0};
+
+		buffer_printf(&buffer, "%*s", size, "");
+		buffer_printf(&buffer, "100%%");
+		buffer_printf(&buffer, "literal");
+		CU_ASSERT_EQUAL(strspn((char *)buffer.data, " "), (size_t)size);
+		CU_ASSERT_STRING_EQUAL(buffer.data + size, "100%literal");
+		CU_ASSERT_EQUAL(buffer_size(&buffer), (size_t)size + 11);
+		buffer_deinit(&buffer);
+	}
+}
+
+static void
 arena_pieces_do_not_overlap(void)
 {
 	struct arena arena = {0};
@@ -196,6 +212,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(errno_tells_what_another_try_may_mend),
 	    SUITE_CASE(slices_are_ordered_as_bytes),
 	    SUITE_CASE(buffer_content_survives_growing_and_consuming),
+	    SUITE_CASE(printed_text_may_end_anywhere_near_the_capacity),
 	    SUITE_CASE(arena_pieces_do_not_overlap),
 	    SUITE_CASE(an_array_keeps_its_elements_while_it_grows_and_shrinks),
 	    SUITE_CASE(numbers_are_found_once_they_are_sorted),
