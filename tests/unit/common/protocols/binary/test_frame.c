@@ -203,6 +203,14 @@ requests_come_back_as_they_went(void)
 	CU_ASSERT_EQUAL_FATAL(decode(&out, &got), FRAME_STATUS_OK);
 	CU_ASSERT_EQUAL(got.delta, -3);
 	encode(&out,
+	    (struct frame_request){.opcode = FRAME_OPCODE_LIST,
+		.value = text("/"),
+		.end = text("e"),
+		.prefix_size = 7});
+	CU_ASSERT_EQUAL_FATAL(decode(&out, &got), FRAME_STATUS_OK);
+	CU_ASSERT_TRUE(is_text(got.value, "/") && is_text(got.end, "e"));
+	CU_ASSERT_EQUAL(got.prefix_size, 7);
+	encode(&out,
 	    (struct frame_request){.opcode = FRAME_OPCODE_SCAN,
 		.flags = FRAME_KEYS_ONLY | FRAME_REVERSE,
 		.count_max = 10,
