@@ -241,9 +241,10 @@ copy_in_memory(struct resp_call *call, const struct value_view *source,
 
 /*
  * Opens the command's first key without writing errors. A value that has
- * another type, or cannot be read, counts as empty.
+ * another type, or cannot be read, counts as empty. The elements of an inline
+ * one are borrowed until the next lookup. Returns true if it is a string.
  */
-static void
+static bool
 peek_collection(
     const struct resp_call *call, struct arena *memory, struct value_view *out)
 {
@@ -254,17 +255,20 @@ peek_collection(
 	struct error ignored;
 	bool found;
 
-	if (key.size > 0 && key.size <= KEY_BYTES_MAX &&
+	if (key.size == 0 || key.size > KEY_BYTES_MAX ||
 	    store->ask(store->context, call->database, key, &entry, &found,
-		&ignored) == STATUS_OK &&
-	    found && !value_type_is_string(entry.type) &&
+		&ignored) != STATUS_OK)
+		found = false;
+	if (found && !value_type_is_string(entry.type) &&
 	    (!value_type_is_collection(type) || entry.type == type)) {
 		entry.key = key;
-		entry.value = arena_dup(memory, entry.value);
+		if (value_result_is_large(entry.value))
+			entry.value = arena_dup(memory, entry.value);
 		if (value_view_open_copy(store, &entry, out))
-			return;
+			return false;
 	}
 	*out = value_view_empty(type);
+	return found && value_type_is_string(entry.type);
 }
 
 /* storaged can move a large collection, but cannot copy it. */
@@ -278,7 +282,7 @@ resp_bulk_copy(
 
 	if (call->staging == NULL)
 		return false;
-	peek_collection(call, &call->task->memory, &input.view);
+	(void)peek_collection(call, &call->task->memory, &input.view);
 	if (!input.view.is_large)
 		return false;
 	target = resp_staged_replacement(call, &input.view);
@@ -328,24 +332,38 @@ resp_has_long_bounds(const struct resp_call *call)
 	    resp_is_called(call, "zremrangebylex");
 }
 
+/*
+ * Pending writes may make the source a large collection, unless they only copy
+ * inline values. Other clients may do so too, but hardly to a string.
+ */
+static bool
+copies_bulk(const struct value_view *source, bool is_string,
+    struct bulk_conditions conditions)
+{
+	return source->is_large ||
+	    (conditions.has_pending_writes &&
+		!(conditions.are_all_copies && is_string));
+}
+
 bool
 resp_is_bulk(const struct resp_call *call, struct bulk_conditions conditions)
 {
 	uint64_t flags = call->command->flags;
 	struct arena memory = {0};
 	struct value_view view;
+	bool is_string;
 	bool is_bulk;
 
 	if (call->command->kind == KIND_RESTORE)
 		return restores_bulk(call);
 	if (resp_has_long_bounds(call))
 		return true;
-	peek_collection(call, &memory, &view);
+	is_string = peek_collection(call, &memory, &view);
 	if ((flags & CMD_BULK_BY_ARGUMENTS) != 0)
 		is_bulk = resp_has_bulk_arguments(
 		    call, &view, conditions.has_pending_writes);
 	else if (call->command->kind == KIND_COPY)
-		is_bulk = view.is_large || conditions.has_pending_writes;
+		is_bulk = copies_bulk(&view, is_string, conditions);
 	else if (view.type == VALUE_STREAM)
 		is_bulk = count_pending(call, &view) > QUICK_PENDING_COUNT_MAX;
 	else if (view.type == VALUE_SET)

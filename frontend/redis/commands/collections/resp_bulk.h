@@ -21,6 +21,7 @@ struct resp_range;
 
 struct bulk_conditions {
 	bool has_pending_writes; /* of the client, which the store lacks */
+	bool are_all_copies; /* they are COPY commands of inline values */
 	bool is_disk_short;
 };
 
