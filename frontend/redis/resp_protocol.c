@@ -198,6 +198,14 @@ finish(struct resp *resp, struct request *request)
 		out->end = out->start + request->mark;
 }
 
+static inline void
+classify_read_form(const struct resp *resp, struct request *request)
+{
+	if (UNLIKELY((resp->call.command->flags & CMD_READ_FORM) != 0) &&
+	    resp_runs_as_read(resp, request))
+		request->class = REQUEST_READ;
+}
+
 /* Finds the command, and what it needs. */
 static void
 find(struct resp *resp, struct request *request)
@@ -240,6 +248,7 @@ find(struct resp *resp, struct request *request)
 		if (UNLIKELY(resp_needs_no_majority(call->command)))
 			request->needs_no_majority = true;
 		request->may_only_read = !write_intent_exists(call);
+		classify_read_form(resp, request);
 		return;
 	}
 	request->class = REQUEST_REFUSED;

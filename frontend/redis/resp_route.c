@@ -12,6 +12,7 @@
 #include "frontend/redis/commands/keys/resp_prefix.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/transactions/resp_transaction.h"
+#include "frontend/redis/commands/transactions/write_intent.h"
 #include "frontend/redis/pubsub/resp_messages.h"
 #include "frontend/redis/reply_estimate.h"
 #include "frontend/redis/resp_exec.h"
@@ -87,8 +88,9 @@ resp_can_offload(struct session *session)
 		return !facts->writes && !facts->has_queries &&
 		    fits_worker_reply(resp);
 	}
-	return command->route == ROUTE_READ && resp_is_for_scripts(command) &&
-	    resp_names_keys(command) &&
+	return (command->route == ROUTE_READ ||
+		   write_intent_is_read_form(&resp->call)) &&
+	    resp_is_for_scripts(command) && resp_names_keys(command) &&
 	    ((command->flags & CMD_BLOCKING) == 0 ||
 		resp_lacks_block_option(&resp->call)) &&
 	    fits_worker_reply(resp);
@@ -114,6 +116,14 @@ resp_joins_transactions(const struct resp *resp, const struct request *request)
 	    resp_is_for_scripts(command) &&
 	    (command->flags & (CMD_FAST | CMD_WRITE)) == CMD_FAST &&
 	    command->kind != KIND_SELECT && request->size <= MULTI_BYTES_SMALL;
+}
+
+bool
+resp_runs_as_read(const struct resp *resp, const struct request *request)
+{
+	return request->may_only_read && !resp->is_in_multi &&
+	    resp->call.command->route == ROUTE_TRANSACTION &&
+	    !resp_has_pending_transactions(resp);
 }
 
 /* Returns true if a script worker can run the request. */

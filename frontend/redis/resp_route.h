@@ -40,6 +40,12 @@ resp_joins_transactions(const struct resp *resp, const struct request *request);
 /* Returns true if a script worker can answer the current read instead. */
 bool resp_can_offload(struct session *session);
 
+/*
+ * Returns true for a SORT or GEORADIUS that stores nothing, and so needs no
+ * script worker unless it is large.
+ */
+bool resp_runs_as_read(const struct resp *resp, const struct request *request);
+
 /* Runs the client's current command, which has passed the permission check. */
 enum answer resp_route(struct resp *resp, struct request *request);
 

@@ -12,6 +12,9 @@
 #define SURPLUS_COUNT_MIN 1024
 #define SURPLUS_BYTES_MIN (8u << 20)
 
+/* A frontend checks this many places in a millisecond or two. */
+#define LOCAL_CANDIDATES_MAX 16384U
+
 /* One for each bound, and one to visit the members. */
 #define SEARCHES_PER_RANGE 3
 
@@ -52,6 +55,7 @@ struct search {
 	struct buffer matches; /* holds `found` */
 	struct near *found;
 	uint32_t found_count;
+	uint64_t candidate_count;
 	uint64_t match_count; /* including those that COUNT has dropped */
 	size_t member_bytes; /* in `found` */
 };
@@ -326,6 +330,11 @@ look_at(void *context, uint64_t rank, const struct element *element)
 	struct near near = {
 	    .score = score_load(element->value), .number = search->match_count};
 
+	if (++search->candidate_count > LOCAL_CANDIDATES_MAX &&
+	    search->call->may_move) {
+		search->call->moves = true;
+		return false;
+	}
 	near.place = geo_point_of(near.score);
 	if (!geo_area_has(&search->area, near.place, &near.distance))
 		return true;
@@ -374,6 +383,8 @@ find(struct search *search)
 			&err) != STATUS_OK)
 			return resp_ordered_fail(
 			    search->call, search->key, &err);
+		if (search->call->moves)
+			return false;
 		if (is_too_large(search))
 			return resp_reject_limit(search->call,
 			    "ERR the result would have over %u bytes; use a "
