@@ -87,7 +87,7 @@ resp_exec_queue(struct resp *resp, struct request *request)
 		return ANSWER_WAITS;
 	resp_transaction_queue(transaction, &resp->call);
 	resp->queued_arguments += resp->call.count;
-	resp_pipeline_count_range(resp);
+	resp_pipeline_count_range(resp, PIPELINE_RANGE_ARGUMENTS);
 	return ANSWER_DONE;
 }
 

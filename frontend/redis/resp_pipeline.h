@@ -9,6 +9,7 @@
 #ifndef FRONTEND_REDIS_RESP_PIPELINE_H
 #define FRONTEND_REDIS_RESP_PIPELINE_H
 
+#include "common/base/arithmetic.h"
 #include "frontend/redis/server/resp_state.h"
 
 #define PIPELINE_ARGUMENTS_MAX 65536u
@@ -16,18 +17,22 @@
 /* Commands with at most this many are limited only by their number. */
 #define PIPELINE_ARGUMENTS_FEW 5u
 
-/* The weight of a range removal, which may remove thousands of elements. */
+/* The most that a range removal weighs, even with thousands of elements. */
 #define PIPELINE_RANGE_ARGUMENTS 512u
 
-/* Counts the elements that the command may remove without naming them. */
+/*
+ * Counts the elements that the command may remove without naming them. Those
+ * that pending writes add have been counted with these writes.
+ */
 static inline void
-resp_pipeline_count_range(struct resp *resp)
+resp_pipeline_count_range(struct resp *resp, uint64_t removed_count)
 {
 	/* SPOP without a count removes one. */
 	if ((resp->call.command->flags & (CMD_BULK_BY_VALUE | CMD_DENYOOM)) ==
 		CMD_BULK_BY_VALUE &&
 	    resp->call.count > 2)
-		resp->queued_arguments += PIPELINE_RANGE_ARGUMENTS;
+		resp->queued_arguments +=
+		    u64_min(removed_count, PIPELINE_RANGE_ARGUMENTS);
 }
 
 /* Returns about how much the client's pending writes may add to one value. */

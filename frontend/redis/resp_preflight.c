@@ -90,7 +90,8 @@ inspect_command(void *context, const struct resp_call *call)
 		    value_type_is_collection(resp_value_type(command));
 	} else if (command->class == REQUEST_WRITE && resp_may_be_bulk(call)) {
 		facts->has_bulk_write |=
-		    resp_is_bulk(call, (struct bulk_conditions){0});
+		    resp_bulk_estimate(call, (struct bulk_conditions){0})
+			.is_bulk;
 	}
 }
 

@@ -187,11 +187,13 @@ is_bulk_write(struct resp *resp)
 	    .are_all_copies = has_only_pending_copies(&resp->session->writes),
 	    .is_disk_short = write_status_is_short(
 		front->write_status, loop_now_ms(front->loop))};
+	struct bulk_estimate estimate = {false, REMOVED_COUNT_UNKNOWN};
 	struct error ignored;
 
-	resp_pipeline_count_range(resp);
-	return front_refresh(front, &ignored) == STATUS_OK &&
-	    resp_is_bulk(&resp->call, conditions);
+	if (front_refresh(front, &ignored) == STATUS_OK)
+		estimate = resp_bulk_estimate(&resp->call, conditions);
+	resp_pipeline_count_range(resp, estimate.removed_count);
+	return estimate.is_bulk;
 }
 
 /*

@@ -20,6 +20,9 @@
 /* This many pending entries can be deleted in place, however scattered. */
 #define QUICK_PENDING_COUNT_MAX 4096U
 
+/* A range of so small a set counts as all its members, which saves a search. */
+#define UNSEARCHED_COUNT_MAX 64U
+
 /* The header of a range removal, and the lengths and scores of its bounds. */
 #define RANGE_OVERHEAD_BYTES 32U
 
@@ -67,22 +70,43 @@ plan_removal(const struct value_view *set, const struct resp_range *range,
 	return choose_removal(set, ranks->end - ranks->from, is_disk_short);
 }
 
+/* A search by member is linear, and costs more than larger batches save. */
 static bool
-removes_bulk_range(const struct resp_call *call, const struct value_view *set,
-    struct bulk_conditions conditions)
+is_worth_counting(const struct value_view *set, const struct resp_range *range)
 {
+	return (range->range.flags & ZSET_BY_MEMBER) == 0 ||
+	    (set->is_large &&
+		choose_removal(set, set->count, false) != REMOVAL_IN_PLACE);
+}
+
+static struct bulk_estimate
+estimate_range_removal(const struct resp_call *call,
+    const struct value_view *set, struct bulk_conditions conditions)
+{
+	struct bulk_estimate estimate = {false, REMOVED_COUNT_UNKNOWN};
+	struct value_tree value = {.view = *set};
 	struct resp_call parser = *call;
 	struct buffer ignored = {0};
 	struct resp_range range = {0};
 	struct tree_range ranks;
-	bool is_bulk;
+	struct error err;
 
+	if (set->count <= UNSEARCHED_COUNT_MAX)
+		return (struct bulk_estimate){.removed_count = set->count};
 	parser.out = &ignored;
-	is_bulk = set->is_large && resp_parse_removed_range(&parser, &range) &&
-	    plan_removal(set, &range, conditions.is_disk_short, &ranks) !=
-		REMOVAL_IN_PLACE;
+	(void)value_tree_open(&value);
+	value_tree_use_cache(&value, 1);
+	if (resp_parse_removed_range(&parser, &range) &&
+	    is_worth_counting(set, &range) &&
+	    sorted_set_find_range(&value.tree, &range.range, &ranks, &err) ==
+		STATUS_OK)
+		estimate.removed_count = ranks.end - ranks.from;
+	estimate.is_bulk = set->is_large &&
+	    estimate.removed_count != REMOVED_COUNT_UNKNOWN &&
+	    choose_removal(set, estimate.removed_count,
+		conditions.is_disk_short) != REMOVAL_IN_PLACE;
 	buffer_deinit(&ignored);
-	return is_bulk;
+	return estimate;
 }
 
 bool
@@ -239,12 +263,18 @@ copy_in_memory(struct resp_call *call, const struct value_view *source,
 	return answer;
 }
 
+enum peek {
+	PEEK_FAILED,
+	PEEK_STRING,
+	PEEK_OTHER, /* a collection, an opaque value, or nothing */
+};
+
 /*
  * Opens the command's first key without writing errors. A value that has
  * another type, or cannot be read, counts as empty. The elements of an inline
- * one are borrowed until the next lookup. Returns true if it is a string.
+ * one are borrowed until the next lookup.
  */
-static bool
+static enum peek
 peek_collection(
     const struct resp_call *call, struct arena *memory, struct value_view *out)
 {
@@ -255,20 +285,22 @@ peek_collection(
 	struct error ignored;
 	bool found;
 
+	*out = value_view_empty(type);
 	if (key.size == 0 || key.size > KEY_BYTES_MAX ||
 	    store->ask(store->context, call->database, key, &entry, &found,
 		&ignored) != STATUS_OK)
-		found = false;
-	if (found && !value_type_is_string(entry.type) &&
-	    (!value_type_is_collection(type) || entry.type == type)) {
-		entry.key = key;
-		if (value_result_is_large(entry.value))
-			entry.value = arena_dup(memory, entry.value);
-		if (value_view_open_copy(store, &entry, out))
-			return false;
-	}
+		return PEEK_FAILED;
+	if (found && value_type_is_string(entry.type))
+		return PEEK_STRING;
+	if (!found || (value_type_is_collection(type) && entry.type != type))
+		return PEEK_OTHER;
+	entry.key = key;
+	if (value_result_is_large(entry.value))
+		entry.value = arena_dup(memory, entry.value);
+	if (value_view_open_copy(store, &entry, out))
+		return PEEK_OTHER;
 	*out = value_view_empty(type);
-	return found && value_type_is_string(entry.type);
+	return PEEK_FAILED;
 }
 
 /* storaged can move a large collection, but cannot copy it. */
@@ -300,17 +332,18 @@ resp_bulk_copy(
 
 /* Routing */
 
-static bool
-pops_bulk(const struct resp_call *call, const struct value_view *set,
+static struct bulk_estimate
+estimate_pop(const struct resp_call *call, const struct value_view *set,
     struct bulk_conditions conditions)
 {
 	int64_t count = 1;
 
 	if (call->count > 2 &&
 	    (!decimal_parse(call->arguments[2], &count) || count < 0))
-		return false;
-	return resp_pop_is_bulk(set, (uint64_t)count) ||
-	    (conditions.has_pending_writes && count > BLIND_POP_COUNT_MAX);
+		return (struct bulk_estimate){0};
+	return (struct bulk_estimate){.removed_count = (uint64_t)count,
+	    .is_bulk = resp_pop_is_bulk(set, (uint64_t)count) ||
+		(conditions.has_pending_writes && count > BLIND_POP_COUNT_MAX)};
 }
 
 /* The first byte of a dump is its type, and 0 is a string. */
@@ -345,31 +378,33 @@ copies_bulk(const struct value_view *source, bool is_string,
 		!(conditions.are_all_copies && is_string));
 }
 
-bool
-resp_is_bulk(const struct resp_call *call, struct bulk_conditions conditions)
+struct bulk_estimate
+resp_bulk_estimate(
+    const struct resp_call *call, struct bulk_conditions conditions)
 {
-	uint64_t flags = call->command->flags;
+	struct bulk_estimate estimate = {false, REMOVED_COUNT_UNKNOWN};
 	struct arena memory = {0};
 	struct value_view view;
-	bool is_string;
-	bool is_bulk;
+	enum peek peek;
 
 	if (call->command->kind == KIND_RESTORE)
-		return restores_bulk(call);
+		return (struct bulk_estimate){.is_bulk = restores_bulk(call)};
 	if (resp_has_long_bounds(call))
-		return true;
-	is_string = peek_collection(call, &memory, &view);
-	if ((flags & CMD_BULK_BY_ARGUMENTS) != 0)
-		is_bulk = resp_has_bulk_arguments(
+		return (struct bulk_estimate){.is_bulk = true};
+	peek = peek_collection(call, &memory, &view);
+	if ((call->command->flags & CMD_BULK_BY_ARGUMENTS) != 0)
+		estimate.is_bulk = resp_has_bulk_arguments(
 		    call, &view, conditions.has_pending_writes);
 	else if (call->command->kind == KIND_COPY)
-		is_bulk = copies_bulk(&view, is_string, conditions);
+		estimate.is_bulk =
+		    copies_bulk(&view, peek == PEEK_STRING, conditions);
 	else if (view.type == VALUE_STREAM)
-		is_bulk = count_pending(call, &view) > QUICK_PENDING_COUNT_MAX;
+		estimate.is_bulk =
+		    count_pending(call, &view) > QUICK_PENDING_COUNT_MAX;
 	else if (view.type == VALUE_SET)
-		is_bulk = pops_bulk(call, &view, conditions);
-	else
-		is_bulk = removes_bulk_range(call, &view, conditions);
+		estimate = estimate_pop(call, &view, conditions);
+	else if (peek != PEEK_FAILED)
+		estimate = estimate_range_removal(call, &view, conditions);
 	arena_deinit(&memory);
-	return is_bulk;
+	return estimate;
 }

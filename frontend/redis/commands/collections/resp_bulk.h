@@ -25,12 +25,17 @@ struct bulk_conditions {
 	bool is_disk_short;
 };
 
-/*
- * Returns true if a write that may be bulk is to run in a transaction worker.
- * The caller has refreshed call->store.
- */
-bool
-resp_is_bulk(const struct resp_call *call, struct bulk_conditions conditions);
+struct bulk_estimate {
+	bool is_bulk; /* it is to run in a transaction worker */
+	/* Of the elements that it removes without naming them. */
+	uint64_t removed_count;
+};
+
+#define REMOVED_COUNT_UNKNOWN UINT64_MAX
+
+/* Judges a write that may be bulk. The caller has refreshed call->store. */
+struct bulk_estimate resp_bulk_estimate(
+    const struct resp_call *call, struct bulk_conditions conditions);
 
 /*
  * Returns true for a ZREMRANGEBYLEX whose bounds do not fit one mutation. A
