@@ -60,23 +60,25 @@ add_elements(struct value_parts *parts, size_t bytes_max, bool may_be_large,
 	bool takes_records =
 	    (int)elements_mutation_op(buffer_slice(mutation)) != ORDERED_PUT;
 	struct packed next = parts->rest;
+	struct slice taken = slice_of(next.elements.data, 0);
 	struct element element;
 
 	for (; packed_next(&next, &element); may_be_large = false) {
 		bool is_record = element_is_record(next.type, &element);
-		size_t size =
-		    buffer_size(mutation) + element_size(next.type, &element);
+		size_t size = (size_t)(next.elements.data - taken.data);
 
-		if ((size > bytes_max && !may_be_large) ||
+		if ((buffer_size(mutation) + size > bytes_max &&
+			!may_be_large) ||
 		    (is_record && !takes_records))
-			return;
-		elements_add(mutation, element.member, element.value);
+			break;
+		taken.size = size;
 		parts->rest = next;
 		if (is_record)
 			continue;
 		parts->last = element;
 		parts->count++;
 	}
+	buffer_append_slice(mutation, taken);
 }
 
 /* Appends the trailer that follows from the elements returned so far. */
