@@ -94,6 +94,15 @@ enum status overlay_write(struct overlay *overlay,
     bool is_attempt, struct reply *out, struct error *err) MUST_CHECK;
 
 /*
+ * Logs a group that only replaces one collection, without evaluating it. The
+ * overlay then lacks the value, so the group must be the only write of its
+ * round, and nothing may read, measure or continue the round. Returns false,
+ * and does nothing, if the group is too small for that to pay, or too large.
+ */
+bool overlay_write_unevaluated(struct overlay *overlay,
+    const struct batch_builder *builder, enum event_label label) MUST_CHECK;
+
+/*
  * While the disk is short, commits are encoded so that admission can see what
  * they remove (common/engine/command/growth.h).
  */

@@ -32,6 +32,10 @@
 /* A group that builds a larger value is staged, and rewrites nothing. */
 #define STAGED_BYTES_MIN (256u << 10)
 
+/* Evaluating this much takes longer than the sync of another round. */
+#define UNEVALUATED_BYTES_MIN (64u << 10)
+#define UNEVALUATED_BYTES_MAX (1u << 20)
+
 /* The write set is emptied at this fraction of overlay.budget_bytes. */
 #define HELD_SHARE 16u
 
@@ -735,4 +739,29 @@ overlay_write(struct overlay *overlay, const struct batch_builder *builder,
 	if (group.written_count + range_count > 0)
 		log_group(&group, label, out);
 	return check_commit_size(overlay, err);
+}
+
+bool
+overlay_write_unevaluated(struct overlay *overlay,
+    const struct batch_builder *builder, enum event_label label)
+{
+	struct batch_cursor cursor =
+	    batch_builder_since(builder, &(struct batch_mark){0});
+	const struct slice commands =
+	    slice_of(cursor.next, (size_t)(cursor.end - cursor.next));
+	struct overlay_key *key;
+	struct command first;
+	bool group_end;
+
+	/* Without the value there is no net change, so the log must fit. */
+	if (commands.size < UNEVALUATED_BYTES_MIN ||
+	    commands.size > UNEVALUATED_BYTES_MAX ||
+	    2 * commands.size > overlay->bytes_max)
+		return false;
+	CHECK(batch_cursor_next(&cursor, &first, &group_end));
+	key = overlay_use(overlay, first.database, first.key);
+	key->is_dirty = key->is_written = key->is_present = true;
+	key->is_large = overlay->has_large = true;
+	overlay_log_add(overlay, label, commands);
+	return true;
 }

@@ -32,6 +32,8 @@ struct script_commands {
 	struct subscription_reader *subscriptions;
 	/* Of the request: */
 	bool has_effects; /* it wrote or published, or is aborted */
+	bool may_skip_evaluation;
+	bool has_skipped_evaluation;
 	bool has_hit_limit;
 	struct error limit; /* the first */
 	struct resp_staging staging;
@@ -82,7 +84,21 @@ script_commands_reset(
 	commands->staging = *staging;
 	commands->deliveries = (struct delivery_budget){0};
 	commands->has_effects = false;
+	commands->may_skip_evaluation = false;
+	commands->has_skipped_evaluation = false;
 	commands->has_hit_limit = false;
+}
+
+void
+script_commands_allow_skipping(struct script_commands *commands)
+{
+	commands->may_skip_evaluation = true;
+}
+
+bool
+script_commands_has_skipped(const struct script_commands *commands)
+{
+	return commands->has_skipped_evaluation;
 }
 
 void
@@ -247,6 +263,13 @@ write_group(
 	    : EVENT_LABEL_NONE;
 	struct error err;
 
+	if (commands->may_skip_evaluation && staging->stored_count > 0 &&
+	    overlay_write_unevaluated(
+		commands->overlay, &commands->batch, label)) {
+		commands->has_effects = commands->has_skipped_evaluation = true;
+		resp_write_integer(call->out, (int64_t)staging->stored_count);
+		return;
+	}
 	if (delivery_budget_is_needed(&commands->batch))
 		delivery_budget_apply_blocking(&commands->deliveries,
 		    &commands->store, &commands->batch,

@@ -74,6 +74,15 @@ void script_commands_begin(
 /* Another request begins; `staging` is its initial state, and is copied. */
 void script_commands_reset(
     struct script_commands *commands, const struct resp_staging *staging);
+
+/*
+ * The request is one command, and the round may end after it. A large STORE is
+ * then left to storaged alone: overlay_write_unevaluated().
+ */
+void script_commands_allow_skipping(struct script_commands *commands);
+
+/* Returns true if the request has made use of that, so the round must end. */
+bool script_commands_has_skipped(const struct script_commands *commands);
 void
 script_commands_hit_limit(struct script_commands *commands, const char *why);
 

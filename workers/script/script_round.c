@@ -93,6 +93,7 @@ struct script_round {
 	struct outcome *outcomes;
 	uint32_t count; /* scripts that have run */
 	bool has_discarded; /* the overlay has writes that are not committed */
+	bool is_alone; /* no round continues it, and it continues none */
 	bool is_continued; /* it sees the writes of the previous round */
 	bool is_disk_short;
 	bool has_limits;
@@ -506,6 +507,9 @@ run_next(struct script_round *round, const struct script_request *request,
 		.is_forbidden = !script_request_allows_builds(request),
 		.is_disk_short = round->is_disk_short,
 		.follows_others = round->count > 0 || round->is_continued});
+	if (request->is_command && round->count == 0 && round->is_alone &&
+	    !round->is_disk_short && !round->has_limits)
+		script_commands_allow_skipping(round->commands);
 	script_cache_begin(round->cache, round->count);
 	script_watchdog_begin();
 	if (!take_client(round, request, &client)) {
@@ -773,6 +777,7 @@ script_round_run(struct script_round *round, struct slice scripts,
 	round->is_stopped = 0;
 	interpreter_clear_stop(round->interpreter);
 	round->has_discarded = false;
+	round->is_alone = kind == SCRIPT_ROUND_ALONE;
 	round->is_continued = kind == SCRIPT_ROUND_NEXT;
 	if (!round->is_continued)
 		overlay_reset(round->overlay, now_ms);
@@ -783,6 +788,7 @@ script_round_run(struct script_round *round, struct slice scripts,
 			first_bytes = overlay_commit_bytes(round->overlay);
 		if (total == 0 ||
 		    (!has_ended && round->is_slow == 0 &&
+			!script_commands_has_skipped(round->commands) &&
 			buffer_size(&round->replies) < REPLIES_BYTES_MAX &&
 			overlay_commit_bytes(round->overlay) <
 			    first_bytes + VALUES_BYTES_MAX &&
@@ -792,7 +798,7 @@ script_round_run(struct script_round *round, struct slice scripts,
 		else
 			round->outcomes[total].is_done = false;
 	}
-	conclude(round, total, has_ended, kind != SCRIPT_ROUND_ALONE, reply);
+	conclude(round, total, has_ended, !round->is_alone, reply);
 	clear_results(round);
 	if (round->is_slow != 0)
 		return SCRIPT_ROUND_SLOW;

@@ -46,6 +46,11 @@ struct resp_staging {
 	bool needs_fallback;
 	/* KV.SEQUENCE has met an uncommitted write, which has no sequence. */
 	bool needs_sequence;
+	/*
+	 * Not 0: the queued group only replaces its key with so many elements,
+	 * and that number is the reply.
+	 */
+	uint64_t stored_count;
 };
 
 struct staged_value {

@@ -48,6 +48,9 @@ resp_queue_whole(
 	if (resp_staged_is_large(input.view.count, input.view.bytes) &&
 	    resp_staged_is_possible(call, &recipe))
 		return resp_staged_store(call, &recipe, &first);
+	if (call->staging != NULL && first.flags == 0 &&
+	    (call->form == PENDING_COUNT || call->form == PENDING_LENGTH))
+		call->staging->stored_count = input.view.count;
 	return queue_in_parts(call, first, value);
 }
 
