@@ -20,6 +20,7 @@
 
 /* Bounds on a stored result that a worker computes in memory. */
 #define IN_MEMORY_COST_MIN (256U << 10U)
+#define IN_MEMORY_FILTER_COST_MIN (1U << 20U)
 #define IN_MEMORY_COST_PER_INPUT (32U << 10U)
 #define IN_MEMORY_COST_MAX (32U << 20U)
 
@@ -287,14 +288,21 @@ reply_with_result(struct resp_call *call, const struct algebra_command *command)
 	return answer;
 }
 
-/* A union in steps takes a sync for each input, so small ones are combined. */
+/*
+ * A union in steps takes a sync for each input, so small ones are combined. An
+ * intersection or a difference reads much more than it keeps, so its result
+ * usually fits in one group, which rewrites no bucket.
+ */
 static bool
 is_for_memory(const struct set_expression *expression)
 {
 	uint64_t cost = set_expression_cost(expression);
+	uint64_t least = expression->operation == SET_UNION
+	    ? IN_MEMORY_COST_MIN
+	    : IN_MEMORY_FILTER_COST_MIN;
 
 	return cost <= IN_MEMORY_COST_MAX &&
-	    cost <= IN_MEMORY_COST_MIN +
+	    cost <= least +
 		(uint64_t)expression->input_count * IN_MEMORY_COST_PER_INPUT;
 }
 
