@@ -5,14 +5,18 @@ static bool
 parse_number(struct slice text, uint64_t *out)
 {
 	size_t i = text.size > 0 && text.data[0] == '+';
+	uint64_t number = 0;
 
 	if (i == text.size)
 		return false;
-	for (*out = 0; i < text.size; i++)
-		if (text.data[i] < '0' || text.data[i] > '9' ||
-		    __builtin_mul_overflow(*out, 10, out) ||
-		    __builtin_add_overflow(*out, text.data[i] - '0', out))
+	for (; i < text.size; i++) {
+		unsigned digit = (unsigned)text.data[i] - '0';
+
+		if (digit > 9 || __builtin_mul_overflow(number, 10U, &number) ||
+		    __builtin_add_overflow(number, digit, &number))
 			return false;
+	}
+	*out = number;
 	return true;
 }
 

@@ -202,7 +202,7 @@ static enum status
 change_group(struct group_work *work, struct error *err)
 {
 	struct ordered *value = work->value;
-	bool found;
+	bool found = false;
 
 	CHECK(group_change_open(&value->change, &work->change));
 	work->now_ms = work->change.now_ms != 0
@@ -210,8 +210,10 @@ change_group(struct group_work *work, struct error *err)
 	    : value->step->evaluation->now_ms;
 	work->group = (struct group_record){
 	    .kind = RECORD_GROUP, .group = work->change.group};
-	if (stream_groups_find(&value->tree, &work->group, &found, err) !=
-	    STATUS_OK)
+	/* An acknowledgement depends only on the pending entries. */
+	if (work->change.op != ORDERED_ACK &&
+	    stream_groups_find(&value->tree, &work->group, &found, err) !=
+		STATUS_OK)
 		return err->code;
 	work->status = found         ? GROUP_DONE
 	    : value->tree.count == 0 ? GROUP_NO_KEY

@@ -64,27 +64,36 @@ add_consumer(struct resp_call *call, uint32_t key_index,
 	return add_change(call, key_index, &create);
 }
 
-/* Adds a mutation in parts, each with the deletion that it prepares. */
+/* Adds a mutation, and the deletion that it prepares. */
+static bool
+add_part(struct resp_call *call, struct slice part)
+{
+	struct buffer deletion = {0};
+	bool has_room = add_mutation(call, 1, part) &&
+	    (!group_change_encode_deletion(part, &deletion) ||
+		add_mutation(call, 1, buffer_slice(&deletion)));
+
+	buffer_deinit(&deletion);
+	return has_room;
+}
+
 static bool
 add_parts(struct resp_call *call, struct slice mutation)
 {
-	struct buffer deletion = {0};
-	bool deletes = group_change_encode_deletion(mutation, &deletion);
 	struct buffer part = {0};
 	struct elements_cut cut;
 	bool has_room;
 
+	if (LIKELY(mutation.size <= MUTATION_ID_BYTES_MAX))
+		return add_part(call, mutation);
 	CHECK(elements_cut(mutation, &cut));
 	do {
 		buffer_clear(&part, SIZE_MAX);
 		(void)elements_cut_next(
 		    &cut, cut.head.size + MUTATION_ID_BYTES_MAX, &part);
-		has_room = add_mutation(call, 1, buffer_slice(&part)) &&
-		    (!deletes ||
-			add_mutation(call, 1, buffer_slice(&deletion)));
+		has_room = add_part(call, buffer_slice(&part));
 	} while (has_room && cut.rest.elements.size > 0);
 	buffer_deinit(&part);
-	buffer_deinit(&deletion);
 	return has_room;
 }
 
