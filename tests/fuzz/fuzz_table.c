@@ -51,7 +51,7 @@ get(struct read *read, const struct entry *expected)
 	enum status status;
 
 	table_reader_prefetch(read->reader, hash);
-	table_reader_prefetch_entry(read->reader, hash);
+	(void)table_reader_guess_entry(read->reader, hash);
 	status = table_reader_get(
 	    read->reader, expected->key, hash, &pin, &found, &lookup, &err);
 	if (status == STATUS_OK && lookup == LOOKUP_FOUND) {

@@ -385,13 +385,13 @@ table_reader_prefetch(const struct table_reader *reader, uint64_t hash)
 	    point_index_home(hash, reader->line_count) * TABLE_LINE_BYTES);
 }
 
-bool
-table_reader_prefetch_entry(const struct table_reader *reader, uint64_t hash)
+struct slice
+table_reader_guess_entry(const struct table_reader *reader, uint64_t hash)
 {
 	const uint8_t *line = reader->sections[TABLE_SECTION_INDEX].data +
 	    point_index_home(hash, reader->line_count) * TABLE_LINE_BYTES;
 	struct point_matches matches;
-	bool may_hold = false;
+	uint64_t offset;
 	unsigned slot;
 
 	/*
@@ -400,16 +400,14 @@ table_reader_prefetch_entry(const struct table_reader *reader, uint64_t hash)
 	 */
 	if (!table_reader_in_place(reader) || reader->line_count == 0 ||
 	    reader->cold_left > 0)
-		return false;
+		return SLICE_EMPTY;
 	matches = point_index_match(line, point_index_fingerprint(hash));
-	while (point_index_next(&matches, &slot)) {
-		uint64_t offset = (uint64_t)point_index_locator(line, slot) *
-		    TABLE_ENTRY_ALIGN;
-
-		if (offset >= reader->sections[TABLE_SECTION_BLOCKS].size)
-			return false;
-		table_reader_fetch(reader, reader->map + offset);
-		may_hold = true;
-	}
-	return may_hold;
+	if (!point_index_next(&matches, &slot))
+		return SLICE_EMPTY;
+	offset = (uint64_t)point_index_locator(line, slot) * TABLE_ENTRY_ALIGN;
+	if (offset >= reader->sections[TABLE_SECTION_BLOCKS].size)
+		return SLICE_EMPTY;
+	return slice_of(reader->map + offset - offset % TABLE_LINE_BYTES,
+	    offset % TABLE_LINE_BYTES +
+		u64_min(reader->entry_bytes, TABLE_READER_FETCH_BYTES_MAX) + 1);
 }

@@ -72,11 +72,11 @@ enum status table_reader_get(struct table_reader *reader, struct slice key,
 void table_reader_prefetch(const struct table_reader *reader, uint64_t hash);
 
 /*
- * Reads that line and lets the entry come that it leads to, if any. A mere
- * hint: what it reads is not checked.
+ * Reads that line, and returns the cache lines of the entry that it leads to,
+ * or nothing. They may only be prefetched: nothing is verified.
  */
-bool
-table_reader_prefetch_entry(const struct table_reader *reader, uint64_t hash);
+struct slice
+table_reader_guess_entry(const struct table_reader *reader, uint64_t hash);
 
 /* Lets go of the bytes; the pin holds nothing afterwards. */
 void table_pin_release(struct table_pin *pin);

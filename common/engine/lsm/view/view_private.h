@@ -1,9 +1,9 @@
 /*
  * view_private - an open view, for the files that walk its memtables and
- * tables. view.c opens it and looks up keys, view_reader.c keeps it current,
- * and view_scan.c iterates. The others each answer one query: view_changes.c,
- * view_hidden.c, view_history.c, view_largest.c and view_sample.c. Together
- * they exceed the limit of a file.
+ * tables. view.c opens it, view_reader.c keeps it current, view_lookup.c finds
+ * keys, and view_scan.c iterates. The others each answer one query:
+ * view_changes.c, view_hidden.c, view_history.c, view_largest.c and
+ * view_sample.c. Together they exceed the limit of a file.
  */
 #ifndef COMMON_ENGINE_LSM_VIEW_VIEW_PRIVATE_H
 #define COMMON_ENGINE_LSM_VIEW_VIEW_PRIVATE_H
@@ -17,6 +17,7 @@
 #include "common/engine/lsm/table/table_reader.h"
 #include "common/engine/lsm/view/memtable_cover.h"
 #include "common/engine/lsm/view/table_run.h"
+#include "common/engine/lsm/view/view.h"
 #include "common/engine/lsm/view/view_description.h"
 
 struct view_scan;
@@ -31,6 +32,18 @@ struct view_file {
 	struct table_reader *table;
 };
 
+/* For each level from 1, the table that may hold a key, or NULL. */
+struct view_candidates {
+	const struct table_slot *deeper[VIEW_LEVELS_MAX];
+};
+
+/* What view_prefetch() has found out for the lookup of one key. */
+struct view_prepared {
+	struct view_candidates candidates;
+	size_t key_size; /* 0: the candidates must be searched again */
+	uint8_t key[56];
+};
+
 struct view {
 	unsigned owners;
 	struct view_description description;
@@ -43,7 +56,8 @@ struct view {
 	unsigned level_count; /* those behind are empty */
 	struct range_set ranges; /* of all tables */
 	bool has_ranges; /* `ranges` is not empty */
-	size_t prefetched_count; /* lookups that view_prefetch() has prepared */
+	size_t prepared_count;
+	size_t next_prepared;
 	struct table_pin pin; /* of the last result */
 	struct buffer
 	    copy; /* of the last result, if it is a part in a memtable */
@@ -53,6 +67,7 @@ struct view {
 	struct view_file **memtable_files;
 	struct view_file **table_files;
 	struct view_file **by_number; /* table_files, sorted */
+	struct view_prepared prepared[VIEW_PREFETCH_MAX];
 };
 
 /* Returns the memtable that a reader of the view has to pin, or NULL. */

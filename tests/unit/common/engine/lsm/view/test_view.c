@@ -116,7 +116,7 @@ expect_entry(const struct game *game, size_t index, const struct entry *entry)
 }
 
 static void
-check_gets(struct game *game)
+check_gets(struct game *game, size_t first)
 {
 	struct entry entry;
 	enum lookup found;
@@ -124,7 +124,9 @@ check_gets(struct game *game)
 
 	/* More than it takes, and without any effect on what is found. */
 	view_reader_prefetch(game->reader, game->keys, KEYS);
-	for (size_t i = 0; i < KEYS; i++) {
+	for (size_t done = 0; done < KEYS; done++) {
+		size_t i = (first + done) % KEYS;
+
 		ASSERT_OK(view_reader_get(game->reader, game->keys[i], &entry,
 			      &found, &err),
 		    &err);
@@ -329,7 +331,9 @@ check_all(struct game *game)
 
 	ASSERT_OK(view_reader_refresh(game->reader, &err), &err);
 	CU_ASSERT_EQUAL(view_reader_now_ms(game->reader), manual_ms);
-	check_gets(game);
+	check_gets(game, 0);
+	/* Other keys are read than were prefetched. */
+	check_gets(game, KEYS / 2);
 	check_scan(game, 0, KEYS);
 	check_scan_back(game, 0, KEYS);
 	check_scan(game, from, to);
