@@ -493,6 +493,9 @@ finish(struct expiries *expiries)
 	    sizeof(expiries->writer));
 	expiries->next[PLACE_IS_WHOLE] = is_complete(expiries);
 	expiries->is_gathered = true;
+	/* Only a rebuild adds much more than clients have written. */
+	if (is_complete(expiries))
+		expiry_index_pass_short_disk(&expiries->index);
 }
 
 /* Adds the keys that are due, and a step of the rebuild, to the next write. */

@@ -5,6 +5,7 @@
 #include "common/base/check.h"
 #include "common/codec/checksum.h"
 #include "common/codec/integer.h"
+#include "common/engine/command/growth.h"
 #include "common/engine/command/system_keys.h"
 #include "common/engine/lsm/view/view_scan.h"
 #include "frontend/core/store/cold_reads.h"
@@ -77,16 +78,22 @@ expiry_index_is_full(const struct expiry_index *index)
 }
 
 static void
+add_command(struct expiry_index *index, const struct command *command)
+{
+	/* A batch has room for far more than the limits allow. */
+	CHECK(batch_builder_add(&index->batch, command));
+	/* A cursor reads only ended groups. add_write() merges them again. */
+	batch_builder_end_group(&index->batch);
+}
+
+static void
 add(struct expiry_index *index, enum command_op op, struct slice key,
     struct slice value)
 {
 	const struct command command = {
 	    .op = op, .database = SYSTEM_DATABASE, .key = key, .value = value};
 
-	/* A batch has room for far more than the limits allow. */
-	CHECK(batch_builder_add(&index->batch, &command));
-	/* A cursor reads only ended groups. add_write() merges them again. */
-	batch_builder_end_group(&index->batch);
+	add_command(index, &command);
 }
 
 struct index_write {
@@ -276,6 +283,14 @@ expiry_index_announce_gap(struct expiry_index *index)
 {
 	add(index, COMMAND_PUT, slice_of_string(CHANGE_EXPIRY_GAP_KEY),
 	    SLICE_EMPTY);
+}
+
+void
+expiry_index_pass_short_disk(struct expiry_index *index)
+{
+	const struct command marker = growth_removal_marker();
+
+	add_command(index, &marker);
 }
 
 static void

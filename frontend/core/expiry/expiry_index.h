@@ -86,6 +86,9 @@ void expiry_index_report(
 /* Makes the write fail unless the slot table still has this sequence. */
 void expiry_index_require_slots(struct expiry_index *index, uint64_t sequence);
 
+/* Lets a short disk admit the write, like one that drains a queue. */
+void expiry_index_pass_short_disk(struct expiry_index *index);
+
 /* Announces that some expired keys may go unreported. */
 void expiry_index_announce_gap(struct expiry_index *index);
 
