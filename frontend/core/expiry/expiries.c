@@ -54,6 +54,7 @@ struct expiries {
 	/* The reasons for reporting, at the start of the round: */
 	bool has_subscribers; /* the class `x` is enabled */
 	struct watch_mark mark;
+	bool has_touched; /* the mark, at this worker's start */
 	struct watcher *watcher; /* NULL: it does nothing */
 	struct watcher *standby; /* keeps the feed of a follower live */
 	bool has_begun; /* the watcher has returned its first event */
@@ -74,6 +75,7 @@ struct expiries {
 	uint8_t stored[PLACE_BYTES];
 	uint64_t stored_sequence; /* of its entry; 0: there is none */
 	uint8_t next[PLACE_BYTES];
+	bool owes_save; /* a restarted node needs a newer cursor */
 	bool is_gathered; /* the next write is ready to be sent */
 	bool is_whole; /* the index has all deadlines: no rebuild runs */
 	struct expiry_rebuild rebuild;
@@ -206,6 +208,8 @@ follow(struct expiries *expiries, struct error *err)
 	if (change->database == SYSTEM_DATABASE) {
 		if (expiries->awaits_enabling)
 			follow_enabling(expiries, change);
+		expiries->owes_save |=
+		    slice_equal(change->key, slice_of_string(WATCHED_KEY));
 		return STATUS_OK;
 	}
 	if (change->kind != CHANGE_DELETE_RANGE)
@@ -493,6 +497,7 @@ finish(struct expiries *expiries)
 	    sizeof(expiries->writer));
 	expiries->next[PLACE_IS_WHOLE] = is_complete(expiries);
 	expiries->is_gathered = true;
+	expiries->owes_save = false;
 	/* Only a rebuild adds much more than clients have written. */
 	if (is_complete(expiries))
 		expiry_index_pass_short_disk(&expiries->index);
@@ -550,7 +555,7 @@ gather(struct expiries *expiries, struct error *err)
 	/* The step that has failed is retried after this write. */
 	if (status != STATUS_OK && expiry_index_is_empty(index))
 		return status;
-	if (!expiry_index_is_empty(index) ||
+	if (!expiry_index_is_empty(index) || expiries->owes_save ||
 	    is_complete(expiries) != was_whole ||
 	    expiries->passed.sequence > written + PLACE_AGE_MAX)
 		finish(expiries);
@@ -584,15 +589,34 @@ clear(struct expiries *expiries)
 	return send(expiries, COMMAND_DELETE);
 }
 
-/* Returns true if it has submitted the deletion of the mark. */
 static bool
-delete_mark(struct expiries *expiries)
+submit(struct expiries *expiries, struct command command)
 {
-	const struct command deletion = watch_mark_deletion(&expiries->mark);
 	struct error ignored;
 
-	return write_submit_group(expiries->front->write_client, &deletion, 1,
+	return write_submit_group(expiries->front->write_client, &command, 1,
 		   &expiries->waiter, &ignored) == STATUS_OK;
+}
+
+/* Returns true if it has submitted a write of the mark. */
+static bool
+maintain_mark(struct expiries *expiries, bool leads)
+{
+	const struct watch_mark *mark = &expiries->mark;
+	uint8_t value[WATCH_MARK_BYTES];
+
+	if (leads)
+		return !expiries->is_gathered && watch_mark_has_lapsed(mark) &&
+		    submit(expiries, watch_mark_deletion(mark));
+	/*
+	 * After a restart, this node's feed may begin after the saved cursor,
+	 * so that taking over would give every watcher a gap. This write makes
+	 * the leader save a newer cursor.
+	 */
+	if (expiries->has_run || expiries->has_touched || mark->sequence == 0)
+		return false;
+	expiries->has_touched = submit(expiries, watch_mark_touch(mark, value));
+	return expiries->has_touched;
 }
 
 static enum status
@@ -629,8 +653,7 @@ run_round(struct expiries *expiries, struct error *err)
 	    watch_mark_read(&expiries->index.keys, &expiries->mark, err) !=
 		STATUS_OK)
 		return err->code;
-	if (leads && !expiries->is_gathered &&
-	    watch_mark_has_lapsed(&expiries->mark) && delete_mark(expiries))
+	if (maintain_mark(expiries, leads))
 		return STATUS_OK;
 	expiries->has_subscribers =
 	    event_classes_send(classes, EVENT_CLASS_EXPIRED);

@@ -21,12 +21,11 @@
 #define WRITE_MS failure_timeout(SILENCE_OF_WORKER, 3000)
 
 #define KIND_OFFSET 8u
-#define VALUE_BYTES 9u
 
 static enum watch_mark_kind
 decode_kind(struct slice value)
 {
-	return value.size >= VALUE_BYTES &&
+	return value.size >= WATCH_MARK_BYTES &&
 		value.data[KIND_OFFSET] <= WATCH_MARK_LATE
 	    ? (enum watch_mark_kind)value.data[KIND_OFFSET]
 	    : WATCH_MARK_RENEWED;
@@ -46,8 +45,10 @@ watch_mark_read(
 	if (!found)
 		return STATUS_OK;
 	out->sequence = entry.sequence;
-	out->age_ms = u64_excess(view_reader_shown_ms(keys->view),
-	    entry.value.size >= VALUE_BYTES ? u64_load(entry.value.data) : 0);
+	if (entry.value.size >= WATCH_MARK_BYTES)
+		out->time_ms = u64_load(entry.value.data);
+	out->age_ms =
+	    u64_excess(view_reader_shown_ms(keys->view), out->time_ms);
 	out->kind = decode_kind(entry.value);
 	return STATUS_OK;
 }
@@ -74,6 +75,24 @@ struct command
 watch_mark_deletion(const struct watch_mark *mark)
 {
 	return conditional_command(COMMAND_DELETE, mark);
+}
+
+static struct command
+put_command(const struct watch_mark *mark, uint64_t time_ms,
+    enum watch_mark_kind kind, uint8_t value[WATCH_MARK_BYTES])
+{
+	struct command command = conditional_command(COMMAND_PUT, mark);
+
+	u64_store(value, time_ms);
+	value[KIND_OFFSET] = (uint8_t)kind;
+	command.value = slice_of(value, WATCH_MARK_BYTES);
+	return command;
+}
+
+struct command
+watch_mark_touch(const struct watch_mark *mark, uint8_t value[WATCH_MARK_BYTES])
+{
+	return put_command(mark, mark->time_ms, WATCH_MARK_RENEWED, value);
 }
 
 bool
@@ -108,18 +127,17 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 static void
 write_mark(struct watch_marker *marker, const struct watch_mark *mark)
 {
-	struct command command = conditional_command(COMMAND_PUT, mark);
 	struct front *front = marker->front;
-	uint8_t value[VALUE_BYTES];
+	uint8_t value[WATCH_MARK_BYTES];
+	struct command command;
 	struct error ignored;
 
 	marker->written_kind =
 	    mark->sequence == 0 ? WATCH_MARK_FIRST : WATCH_MARK_RENEWED;
 	if (marker->owes_gap)
 		marker->written_kind = WATCH_MARK_LATE;
-	u64_store(value, view_reader_shown_ms(front->reader));
-	value[KIND_OFFSET] = (uint8_t)marker->written_kind;
-	command.value = slice_of(value, sizeof(value));
+	command = put_command(mark, view_reader_shown_ms(front->reader),
+	    marker->written_kind, value);
 	marker->written_ms = loop_now_ms(front->loop);
 	marker->is_writing = write_submit_group(front->write_client, &command,
 				 1, &marker->waiter, &ignored) == STATUS_OK;

@@ -26,6 +26,8 @@
 
 struct change;
 
+#define WATCH_MARK_BYTES 9u
+
 /* These numbers are stored. */
 enum watch_mark_kind {
 	WATCH_MARK_FIRST, /* the store was not watched before */
@@ -35,6 +37,7 @@ enum watch_mark_kind {
 
 struct watch_mark {
 	uint64_t sequence; /* of the entry; 0: there is none */
+	uint64_t time_ms;
 	uint64_t age_ms;
 	enum watch_mark_kind kind;
 };
@@ -66,6 +69,10 @@ bool watch_mark_has_lapsed(const struct watch_mark *mark);
 
 /* Returns a command that deletes the entry, unless it was renewed since. */
 struct command watch_mark_deletion(const struct watch_mark *mark);
+
+/* Returns a command that rewrites the entry without extending its life. */
+struct command watch_mark_touch(
+    const struct watch_mark *mark, uint8_t value[WATCH_MARK_BYTES]);
 
 /*
  * For a change of SYSTEM_DATABASE: returns true if clients' watches may miss an
