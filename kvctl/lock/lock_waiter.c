@@ -18,14 +18,14 @@
 void
 lock_waiter_init(struct lock_waiter *waiter, const struct kvctl *kvctl)
 {
-	*waiter = (struct lock_waiter){.key = kvctl_key(kvctl)};
+	*waiter = (struct lock_waiter){0};
 	failover_init_like(&waiter->nodes, node_client_nodes(kvctl));
 	event_reader_init(
-	    &waiter->reader, &waiter->nodes, waiter->key, SLICE_EMPTY);
+	    &waiter->reader, &waiter->nodes, kvctl_key(kvctl), SLICE_EMPTY);
 	waiter->nodes.options.timeout_ms =
 	    u64_min(kvctl->timeout_ms, WATCH_TIMEOUT_MS);
 	waiter->reader.database = kvctl->database;
-	waiter->reader.flags = FRAME_KEYS_ONLY;
+	waiter->reader.flags = FRAME_KEYS_ONLY | FRAME_ONE_KEY;
 }
 
 void
@@ -78,14 +78,13 @@ follow_events(struct lock_waiter *waiter, uint64_t *free_ms, uint64_t until_ms,
 		    err);
 		if (status != STATUS_OK)
 			return status == STATUS_TIMEOUT ? STATUS_OK : status;
-		/* Only a read can show whether these have removed the key. */
-		if (event.kind == FRAME_EVENT_GAP ||
-		    event.kind == FRAME_EVENT_DELETE_RANGE)
+		/* After a gap, only a read can show whether the key exists. */
+		if (event.kind == FRAME_EVENT_GAP)
 			*free_ms = moment_ms();
-		else if (slice_equal(event.key, waiter->key))
-			*free_ms = event.kind == FRAME_EVENT_PUT
-			    ? expiry_ms(event.ttl_ms)
-			    : 0;
+		else if (event.kind == FRAME_EVENT_PUT)
+			*free_ms = expiry_ms(event.ttl_ms);
+		else if (event.kind != FRAME_EVENT_PLACE)
+			*free_ms = 0;
 	} while (moment_ms() < until_ms);
 	return STATUS_OK;
 }

@@ -17,7 +17,6 @@
 struct kvctl;
 
 struct lock_waiter {
-	struct slice key;
 	struct failover nodes;
 	struct event_reader reader;
 	bool has_failed; /* a watch has, and that was reported */
