@@ -111,7 +111,8 @@ skips_value(const struct lookup_call *call)
 {
 	return UNLIKELY(block_value_is_large(call->out->value.size)) &&
 	    (call->pin->skips_strings || reads_only_part(call)) &&
-	    !value_type_has_header(call->out->type);
+	    (!value_type_has_header(call->out->type) ||
+		call->pin->skips_all_types);
 }
 
 /* Copies the pin's part of a mapped value, and verifies its pages. */

@@ -17,6 +17,7 @@
 #include "common/engine/lsm/record/range_set.h"
 #include "common/engine/lsm/table/block_codec.h"
 #include "common/engine/lsm/table/table_block.h"
+#include "common/engine/lsm/table/table_builder.h"
 #include "common/engine/lsm/table/table_reader_private.h"
 #include "common/os/file.h"
 
@@ -455,9 +456,11 @@ table_reader_first_entry(struct table_reader *reader, uint64_t number,
 
 enum status
 table_reader_entry_at(struct table_reader *reader, double share,
-    struct table_pin *pin, struct entry *out, struct error *err)
+    struct table_pin *pin, struct entry *out, double *end_share,
+    struct error *err)
 {
-	uint64_t end = reader->sections[TABLE_SECTION_BLOCKS].size;
+	const uint64_t size = reader->sections[TABLE_SECTION_BLOCKS].size;
+	uint64_t end = size;
 	uint64_t offset = (uint64_t)(share * (double)end);
 	uint64_t start = 0;
 	uint64_t low = 0;
@@ -476,10 +479,15 @@ table_reader_entry_at(struct table_reader *reader, double share,
 			end = at;
 		}
 	}
-	share = (double)(offset - start) / (double)(end - start + 1);
-	return read_entry(reader, low, share, pin, out, err) == STATUS_OK
-	    ? STATUS_OK
-	    : table_reader_wrap(reader, err);
+	if (read_entry(reader, low,
+		(double)(offset - start) / (double)(end - start + 1), pin, out,
+		err) != STATUS_OK)
+		return table_reader_wrap(reader, err);
+	/* A value that exceeds a block has one of its own. */
+	*end_share = out->value.size > TABLE_BLOCK_BYTES_MAX
+	    ? (double)end / (double)size
+	    : share;
+	return STATUS_OK;
 }
 
 /* Reads bytes that must be there. */

@@ -42,6 +42,7 @@ struct table_pin {
 	struct table_misses *misses;
 	/* A lookup may return only the size of a long string, and NULL data. */
 	bool skips_strings;
+	bool skips_all_types; /* likewise for other long values */
 	/* Borrowed, or NULL. It may do so too after copying this part. */
 	const struct string_part *part;
 };
@@ -107,9 +108,13 @@ enum status
 table_reader_first_entry(struct table_reader *reader, uint64_t block,
     struct table_pin *pin, struct entry *out, struct error *err) MUST_CHECK;
 
-/* Like that, for the entry with `share` (0 to 1) of the bytes before it. */
+/*
+ * Like that, for the entry with `share` (0 to 1) of the bytes before it. Shares
+ * from there to below *end_share give the same entry.
+ */
 enum status table_reader_entry_at(struct table_reader *reader, double share,
-    struct table_pin *pin, struct entry *out, struct error *err) MUST_CHECK;
+    struct table_pin *pin, struct entry *out, double *end_share,
+    struct error *err) MUST_CHECK;
 
 /* About how many of its entries lie before the key. */
 enum status table_reader_rank(struct table_reader *reader, struct slice key,

@@ -9,6 +9,8 @@
 struct draw {
 	struct table_reader *reader;
 	double position;
+	double end; /* of the positions that have the same entry */
+	bool is_hidden;
 	struct table_pin pin;
 	struct entry entry;
 };
@@ -18,18 +20,18 @@ draw_entry(void *context, struct error *err)
 {
 	struct draw *draw = context;
 
-	return table_reader_entry_at(
-	    draw->reader, draw->position, &draw->pin, &draw->entry, err);
+	return table_reader_entry_at(draw->reader, draw->position, &draw->pin,
+	    &draw->entry, &draw->end, err);
 }
 
 static enum status
-count_if_hidden(struct view *view, struct draw *draw, unsigned *hidden_count,
-    struct error *err)
+check_entry(struct view *view, struct draw *draw, struct error *err)
 {
 	struct memtable_query query = {.sequence_max = UINT64_MAX};
 	struct entry newest;
 	enum lookup found;
 
+	draw->is_hidden = false;
 	if (bus_guard_run(draw_entry, draw, err) != STATUS_OK)
 		return err->code;
 	if (draw->entry.kind != ENTRY_PUT)
@@ -38,7 +40,7 @@ count_if_hidden(struct view *view, struct draw *draw, unsigned *hidden_count,
 	query.hash = hash64(query.key);
 	if (view_find(view, &query, &newest, &found, err) != STATUS_OK)
 		return err->code;
-	*hidden_count +=
+	draw->is_hidden =
 	    found != LOOKUP_FOUND || newest.sequence != draw->entry.sequence;
 	return STATUS_OK;
 }
@@ -54,14 +56,18 @@ view_count_hidden(struct view *view, size_t index, unsigned count,
 	*hidden_count = 0;
 	if (view->tables[index].summary->entry_count == 0)
 		return STATUS_OK;
-	view->pin.skips_strings = true;
+	view->pin.skips_strings = view->pin.skips_all_types = true;
 	for (unsigned i = 0; i < count && status == STATUS_OK; i++) {
 		double offset = (double)rng_below(rng, UINT32_MAX) / UINT32_MAX;
 
 		draw.position = (i + offset) / count;
-		status = count_if_hidden(view, &draw, hidden_count, err);
+		/* A huge value gets many samples, but is read only once. */
+		if (draw.position >= draw.end)
+			status = check_entry(view, &draw, err);
+		*hidden_count += draw.is_hidden;
 	}
 	view->pin.skips_strings = skipped_strings;
+	view->pin.skips_all_types = false;
 	table_pin_release(&draw.pin);
 	return status;
 }
