@@ -11,7 +11,7 @@ $(call library,frontend/core,\
     eviction/lasting_ranges.c eviction/lasting_run.c eviction/limit_guard.c \
     eviction/node_report.c eviction/quota_keys.c eviction/rank_sample.c \
     eviction/report_exchange.c eviction/victim_sweep.c \
-    expiry/event_classes.c expiry/expiries.c expiry/expiry_index.c \
+    expiry/event_classes.c expiry/expiries.c \
     expiry/expiry_moves.c expiry/expiry_rebuild.c \
     messaging/message_audit.c messaging/messages.c \
     password/configured_password.c password/open_users.c \
@@ -31,7 +31,8 @@ $(call library,frontend/core,\
     session/trace.c session/write_fence.c session/write_pacing.c \
     session/write_quota.c \
     store/cold_reads.c store/element_edit.c store/element_walk.c \
-    store/entity_tags.c store/exact_counts.c store/list_ref.c \
+    store/entity_tags.c store/exact_counts.c \
+    store/expiry_index.c store/list_ref.c \
     store/queue_probe.c store/reads.c store/snapshots.c store/write_effect.c \
     trace/trace_sampler.c trace/trace_words.c \
     watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_cursor.c \
@@ -50,10 +51,10 @@ $(call unit_tests,frontend/core,\
     call/test_resp_selection call/test_tcp_ahead \
     collector/test_sweep_schedule \
     eviction/test_lasting_ranges eviction/test_rank_sample \
-    expiry/test_event_classes expiry/test_expiry_index \
+    expiry/test_event_classes \
     messaging/test_message_audit messaging/test_messages \
     session/test_reservations \
-    store/test_exact_counts store/test_reads \
+    store/test_exact_counts store/test_expiry_index store/test_reads \
     trace/test_trace_sampler trace/test_trace_words \
     watch/test_watch \
     worker/test_client_limits worker/test_memory_quota)

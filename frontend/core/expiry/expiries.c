@@ -11,7 +11,7 @@
 #include "common/os/random.h"
 #include "common/engine/shard/slot_table.h"
 #include "frontend/core/store/cold_reads.h"
-#include "frontend/core/expiry/expiry_index.h"
+#include "frontend/core/store/expiry_index.h"
 #include "frontend/core/expiry/expiry_moves.h"
 #include "frontend/core/expiry/expiry_rebuild.h"
 #include "frontend/core/worker/front.h"

@@ -7,7 +7,7 @@
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/shard/slot_handover.h"
 #include "common/engine/shard/slot_table.h"
-#include "frontend/core/expiry/expiry_index.h"
+#include "frontend/core/store/expiry_index.h"
 #include "frontend/core/expiry/expiry_rebuild.h"
 
 struct expiry_move {

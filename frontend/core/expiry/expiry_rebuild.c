@@ -3,7 +3,7 @@
 #include "common/engine/feed/change.h"
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/shard/slot_set.h"
-#include "frontend/core/expiry/expiry_index.h"
+#include "frontend/core/store/expiry_index.h"
 
 void
 expiry_rebuild_begin(

@@ -1,5 +1,5 @@
 #include "common/loop/loop.h"
-#include "frontend/core/expiry/expiry_index.h"
+#include "frontend/core/store/expiry_index.h"
 #include "frontend/write_client/write_submit.h"
 #include "tests/support/suite.h"
 

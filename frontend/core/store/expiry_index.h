@@ -15,8 +15,8 @@
  * Limits     One write has up to EXPIRY_PARTS_MAX parts, each of about
  *            EXPIRY_KEYS_MAX keys and EXPIRY_BYTES_MAX at most.
  */
-#ifndef FRONTEND_CORE_EXPIRY_EXPIRY_INDEX_H
-#define FRONTEND_CORE_EXPIRY_EXPIRY_INDEX_H
+#ifndef FRONTEND_CORE_STORE_EXPIRY_INDEX_H
+#define FRONTEND_CORE_STORE_EXPIRY_INDEX_H
 
 #include <stdbool.h>
 #include <stdint.h>

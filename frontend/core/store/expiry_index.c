@@ -1,4 +1,4 @@
-#include "frontend/core/expiry/expiry_index.h"
+#include "frontend/core/store/expiry_index.h"
 
 #include <string.h>
 
