@@ -36,8 +36,8 @@ $(call library,frontend/core,\
     store/queue_probe.c store/reads.c store/snapshots.c store/write_effect.c \
     trace/trace_sampler.c trace/trace_words.c \
     watch/feed_waiter.c watch/watch.c watch/watch_cause.c watch/watch_cursor.c \
-    watch/watch_handover.c watch/watch_hub.c watch/watch_load.c \
-    watch/watch_mark.c watch/watch_poll.c watch/watch_quorum.c \
+    watch/watch_expiries.c watch/watch_handover.c watch/watch_hub.c \
+    watch/watch_load.c watch/watch_mark.c watch/watch_poll.c watch/watch_quorum.c \
     worker/backlog_page.c worker/client_limits.c worker/cpu_time.c \
     worker/front.c worker/front_shard.c worker/memory_quota.c \
     worker/own_nodes.c worker/pause_page.c worker/periodic_job.c \

@@ -1,10 +1,8 @@
 #include "frontend/core/expiry/expiries.h"
 
 #include <stddef.h>
-#include <string.h>
 
 #include "common/base/mem.h"
-#include "common/codec/integer.h"
 #include "common/engine/command/system_keys.h"
 #include "common/loop/loop.h"
 #include "common/engine/lsm/view/view_reader.h"
@@ -37,12 +35,6 @@
  */
 #define PLACE_AGE_MAX 4096u
 
-/* The saved cursor: history, sequence, writer, is_whole. */
-#define PLACE_BYTES 25
-#define PLACE_SEQUENCE 8
-#define PLACE_WRITER 16
-#define PLACE_IS_WHOLE 24
-
 struct expiries {
 	struct write_waiter waiter; /* first */
 	struct front *front;
@@ -50,7 +42,7 @@ struct expiries {
 	struct loop_timer *timer;
 	struct cold_wait cold;
 	uint64_t rounds;
-	uint8_t writer[8]; /* this worker's, random */
+	uint64_t writer; /* this worker's, random */
 	/* The reasons for reporting, at the start of the round: */
 	bool has_subscribers; /* the class `x` is enabled */
 	struct watch_mark mark;
@@ -72,9 +64,8 @@ struct expiries {
 	struct buffer due_cursor;
 	bool is_busy; /* the last round has left work */
 	/* The saved cursor: its stored value, and that in the next write. */
-	uint8_t stored[PLACE_BYTES];
-	uint64_t stored_sequence; /* of its entry; 0: there is none */
-	uint8_t next[PLACE_BYTES];
+	struct expiry_cursor stored;
+	struct expiry_cursor next;
 	bool owes_save; /* a restarted node needs a newer cursor */
 	bool is_gathered; /* the next write is ready to be sent */
 	bool is_whole; /* the index has all deadlines: no rebuild runs */
@@ -148,7 +139,7 @@ static void
 begin_rebuild(struct expiries *expiries, const struct watch_event *event)
 {
 	struct expiry_rebuild *rebuild = &expiries->rebuild;
-	bool is_stored = expiries->stored_sequence != 0;
+	bool is_stored = expiries->stored.entry_sequence != 0;
 	/* A single node that was restarted has lost its subscribers anyway. */
 	bool is_restart = is_stored && !expiries->has_begun &&
 	    expiries->front->reads == NULL &&
@@ -424,7 +415,7 @@ find_enabling(struct expiries *expiries, uint64_t *out, struct error *err)
 static enum status
 start(struct expiries *expiries, struct error *err)
 {
-	bool has_place = expiries->stored_sequence != 0;
+	bool has_place = expiries->stored.entry_sequence != 0;
 	struct watcher_options options = {
 	    .front = expiries->front,
 	    .has_system_keys = true,
@@ -439,10 +430,10 @@ start(struct expiries *expiries, struct error *err)
 		return err->code;
 	expiries->has_begun = false;
 	expiries->awaits_enabling = false;
-	expiries->is_whole = expiries->stored[PLACE_IS_WHOLE] != 0;
+	expiries->is_whole = expiries->stored.is_whole;
 	expiries->rebuild.missed_after = 0;
-	expiries->passed.history = u64_load(expiries->stored);
-	expiries->passed.sequence = u64_load(expiries->stored + PLACE_SEQUENCE);
+	expiries->passed.history = expiries->stored.history;
+	expiries->passed.sequence = expiries->stored.sequence;
 	expiries->passed_ms = 0;
 	rewind_due_cursor(expiries, 0);
 	expiries->watcher = watcher_create(NULL, &options);
@@ -468,22 +459,16 @@ stand_by(struct expiries *expiries)
 static enum status
 read_place(struct expiries *expiries, bool *is_kept, struct error *err)
 {
-	uint64_t sequence = 0;
-	struct entry entry;
-	bool found;
+	struct expiry_cursor *stored = &expiries->stored;
+	const struct expiry_cursor *next = &expiries->next;
+	struct expiry_cursor read;
 
-	if (key_reader_ask(&expiries->index.keys, SYSTEM_DATABASE,
-		slice_of_string(EXPIRY_CURSOR_KEY), &entry, &found,
-		err) != STATUS_OK)
+	if (expiry_index_read_cursor(&expiries->index, &read, err) != STATUS_OK)
 		return err->code;
-	memset(expiries->stored, 0, PLACE_BYTES);
-	if (found && entry.value.size == PLACE_BYTES) {
-		memcpy(expiries->stored, entry.value.data, PLACE_BYTES);
-		sequence = entry.sequence;
-	}
-	*is_kept = sequence == expiries->stored_sequence ||
-	    memcmp(expiries->stored, expiries->next, PLACE_BYTES) == 0;
-	expiries->stored_sequence = sequence;
+	*is_kept = read.entry_sequence == stored->entry_sequence ||
+	    (read.history == next->history && read.sequence == next->sequence &&
+		read.writer == next->writer && read.is_whole == next->is_whole);
+	*stored = read;
 	return STATUS_OK;
 }
 
@@ -491,11 +476,11 @@ read_place(struct expiries *expiries, bool *is_kept, struct error *err)
 static void
 finish(struct expiries *expiries)
 {
-	u64_store(expiries->next, expiries->passed.history);
-	u64_store(expiries->next + PLACE_SEQUENCE, expiries->passed.sequence);
-	memcpy(expiries->next + PLACE_WRITER, expiries->writer,
-	    sizeof(expiries->writer));
-	expiries->next[PLACE_IS_WHOLE] = is_complete(expiries);
+	expiries->next =
+	    (struct expiry_cursor){.history = expiries->passed.history,
+		.sequence = expiries->passed.sequence,
+		.writer = expiries->writer,
+		.is_whole = is_complete(expiries)};
 	expiries->is_gathered = true;
 	expiries->owes_save = false;
 	/* Only a rebuild adds much more than clients have written. */
@@ -542,8 +527,8 @@ static enum status
 gather(struct expiries *expiries, struct error *err)
 {
 	struct expiry_index *index = &expiries->index;
-	uint64_t written = u64_load(expiries->stored + PLACE_SEQUENCE);
-	bool was_whole = expiries->stored[PLACE_IS_WHOLE] != 0;
+	uint64_t written = expiries->stored.sequence;
+	bool was_whole = expiries->stored.is_whole;
 	enum status status;
 
 	expiry_index_begin(index);
@@ -565,14 +550,16 @@ gather(struct expiries *expiries, struct error *err)
 static bool
 send(struct expiries *expiries, enum command_op op)
 {
+	uint8_t value[EXPIRY_CURSOR_BYTES];
 	const struct command place = {.op = op,
-	    .flags = expiries->stored_sequence == 0 ? COMMAND_IF_ABSENT
-						    : COMMAND_IF_SEQUENCE,
-	    .sequence = expiries->stored_sequence,
+	    .flags = expiries->stored.entry_sequence == 0 ? COMMAND_IF_ABSENT
+							  : COMMAND_IF_SEQUENCE,
+	    .sequence = expiries->stored.entry_sequence,
 	    .database = SYSTEM_DATABASE,
 	    .key = slice_of_string(EXPIRY_CURSOR_KEY),
-	    .value = op == COMMAND_PUT ? slice_of(expiries->next, PLACE_BYTES)
-				       : SLICE_EMPTY};
+	    .value = op == COMMAND_PUT
+		? expiry_cursor_encode(&expiries->next, value)
+		: SLICE_EMPTY};
 
 	return expiry_index_send(&expiries->index,
 	    expiries->front->write_client, &place, &expiries->waiter);
@@ -582,7 +569,7 @@ send(struct expiries *expiries, enum command_op op)
 static bool
 clear(struct expiries *expiries)
 {
-	if (expiries->stored_sequence == 0)
+	if (expiries->stored.entry_sequence == 0)
 		return false;
 	expiry_index_begin(&expiries->index);
 	expiry_index_clear(&expiries->index);
@@ -658,7 +645,8 @@ run_round(struct expiries *expiries, struct error *err)
 	expiries->has_subscribers =
 	    event_classes_send(classes, EVENT_CLASS_EXPIRED);
 	is_wanted = expiries->has_subscribers || expiries->mark.sequence != 0;
-	if (is_wanted && leads && expiries->has_run)
+	if (is_wanted && expiries->has_run &&
+	    (leads || watch_needs_reporter(front->watch)))
 		return lead(expiries, err);
 	expiries->has_run = true;
 	expiries->reported_ms = view_reader_now_ms(front->reader);
@@ -734,7 +722,7 @@ expiries_start(struct front *front)
 	expiries->rebuild.index = &expiries->index;
 	expiries->moves.index = &expiries->index;
 	expiries->cold.on_read = on_read;
-	random_fill(expiries->writer, sizeof(expiries->writer));
+	random_fill(&expiries->writer, sizeof(expiries->writer));
 	expiries->timer = loop_timer_create(front->loop, run, expiries);
 	run_later(expiries, 0);
 	return expiries;

@@ -5,8 +5,9 @@
  * events are enabled (event_classes.h), or the store is watched
  * (frontend/core/watch/watch_mark.h), one worker on the leader follows the
  * change feed, and maintains an index of deadlines with ordinary writes
- * (expiry_index.h). When a deadline has passed, it writes CHANGE_EXPIRED_KEY
- * (common/engine/feed/change.h), which appears in the feed of every node.
+ * (frontend/core/store/expiry_index.h). When a deadline has passed, it writes
+ * CHANGE_EXPIRED_KEY (common/engine/feed/change.h), which appears in the feed
+ * of every node.
  *
  * The index is valid at the feed cursor up to which changes were followed. Both
  * are written atomically, on the condition that the saved cursor is still the
@@ -14,7 +15,8 @@
  * two nodes both act as leader, no key expires twice and none is skipped. A key
  * that is deleted or rewritten before its deadline does not expire.
  *
- * Other nodes only keep their feed live, so that a new leader can resume.
+ * Other nodes keep their feed live, so that a new leader can resume. They also
+ * report while the leader fails to (frontend/core/watch/watch_expiries.h).
  *
  * CONFIG SET or the mark makes the feed of every node live, so the leader
  * follows it from that write on, however late it starts. For earlier writes,

@@ -41,6 +41,40 @@ expiry_index_deinit(struct expiry_index *index)
 	buffer_deinit(&index->value);
 }
 
+/* The saved cursor */
+
+enum status
+expiry_index_read_cursor(
+    struct expiry_index *index, struct expiry_cursor *out, struct error *err)
+{
+	struct entry entry;
+	bool found;
+
+	*out = (struct expiry_cursor){0};
+	if (key_reader_ask(&index->keys, SYSTEM_DATABASE,
+		slice_of_string(EXPIRY_CURSOR_KEY), &entry, &found,
+		err) != STATUS_OK)
+		return err->code;
+	if (found && entry.value.size == EXPIRY_CURSOR_BYTES)
+		*out = (struct expiry_cursor){.entry_sequence = entry.sequence,
+		    .history = u64_load(entry.value.data),
+		    .sequence = u64_load(entry.value.data + 8),
+		    .writer = u64_load(entry.value.data + 16),
+		    .is_whole = entry.value.data[24] != 0};
+	return STATUS_OK;
+}
+
+struct slice
+expiry_cursor_encode(
+    const struct expiry_cursor *cursor, uint8_t value[EXPIRY_CURSOR_BYTES])
+{
+	u64_store(value, cursor->history);
+	u64_store(value + 8, cursor->sequence);
+	u64_store(value + 16, cursor->writer);
+	value[24] = cursor->is_whole;
+	return slice_of(value, EXPIRY_CURSOR_BYTES);
+}
+
 /* The next write */
 
 /* Each job has its own part of the write, so that none can starve another. */

@@ -5,7 +5,7 @@
  *     in SYSTEM_DATABASE          value
  *     expiry:k DB KEY             its deadline
  *     expiry:t DEADLINE DB KEY    nothing
- *     expiry:place                what is known: expiries.h
+ *     expiry:place                struct expiry_cursor
  *     expiry:enabled              one bit: EXPIRIES_ENABLED_KEY
  *     expiry:gap                  nothing: CHANGE_EXPIRY_GAP_KEY
  *
@@ -38,6 +38,18 @@
 struct cold_reads;
 struct write_client;
 
+/* Stored as its last four fields: three u64 and a byte. */
+struct expiry_cursor {
+	uint64_t entry_sequence; /* changes with each write; 0: none is saved */
+	/* The place in the feed up to which the index is valid. */
+	uint64_t history;
+	uint64_t sequence;
+	uint64_t writer; /* a random number of the worker that has saved it */
+	bool is_whole; /* no rebuild is running */
+};
+
+#define EXPIRY_CURSOR_BYTES 25
+
 struct expiry_index {
 	struct key_reader keys;
 	struct cold_reads *cold; /* borrowed */
@@ -56,6 +68,14 @@ struct expiry_index {
 void expiry_index_init(struct expiry_index *index, struct view_reader *view,
     struct cold_reads *cold);
 void expiry_index_deinit(struct expiry_index *index);
+
+/* Reads the saved cursor; zeroes if there is none. */
+enum status expiry_index_read_cursor(struct expiry_index *index,
+    struct expiry_cursor *out, struct error *err) MUST_CHECK;
+
+/* Returns `value`, which it fills. */
+struct slice expiry_cursor_encode(
+    const struct expiry_cursor *cursor, uint8_t value[EXPIRY_CURSOR_BYTES]);
 
 /* The next write has nothing yet. */
 void expiry_index_begin(struct expiry_index *index);

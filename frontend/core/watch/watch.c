@@ -627,11 +627,24 @@ watcher_request_heartbeat(struct watcher *watcher)
 		    watch_quorum_request(&watcher->watch->quorum);
 }
 
+/* Returns true if a client may be waiting for an expiry that is due. */
+static bool
+lacks_expiries(const struct watcher *watcher)
+{
+	struct watch *watch = watcher->watch;
+
+	if (watcher->session == NULL)
+		return false;
+	watch_expiries_check(&watch->expiries, watch->feed);
+	return watch->expiries.is_overdue;
+}
+
 /* Also reports revoked access, even though nothing has changed. */
 static bool
 report_heartbeat(struct watcher *watcher, struct watch_event *out)
 {
-	if (!watcher->owes_heartbeat || !has_passed_barrier(watcher))
+	if (!watcher->owes_heartbeat || !has_passed_barrier(watcher) ||
+	    lacks_expiries(watcher))
 		return false;
 	switch (judge(watcher, 0, watcher->database)) {
 	case GRANTED:
@@ -660,6 +673,9 @@ find_end(const struct watcher *watcher)
 		return WATCH_END_NONE;
 	if (watch_quorum_is_lost(&watch->quorum))
 		return WATCH_END_STALE;
+	if (watch_expiries_have_failed(&watch->expiries) &&
+	    lacks_expiries(watcher))
+		return WATCH_END_OVERDUE;
 	if (watcher->reader != NULL || watcher->unopened_ms < OPEN_MS)
 		return WATCH_END_NONE;
 	return has_passed_barrier(watcher) ? WATCH_END_NO_HISTORY

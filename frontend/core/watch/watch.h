@@ -18,7 +18,7 @@
  *   - Its first event and each heartbeat prove that the node is current. If
  *     that cannot be proved, the watcher ends (watch_quorum.h).
  *   - It gets every expiry or a gap, and its cursor is valid on the other nodes
- *     (watch_mark.h).
+ *     (watch_mark.h). If expiries are overdue, it ends (watch_expiries.h).
  *   - It can begin with the present keys (watch_load.h).
  *
  * Threads    All on the loop's thread, except one that waits for the feed.
@@ -64,6 +64,7 @@ enum watch_end {
 	WATCH_END_FORBIDDEN,
 	WATCH_END_FOREIGN, /* another shard has some of the keys */
 	WATCH_END_STALE, /* the node may lack changes */
+	WATCH_END_OVERDUE, /* expiries cannot be reported */
 	WATCH_END_NO_HISTORY, /* the node has no feed */
 	WATCH_END_UNREADABLE, /* the present keys cannot be listed */
 };
@@ -164,6 +165,9 @@ bool watcher_is_in_group(const struct watcher *watcher);
  */
 struct watcher *watcher_code(struct watcher *watcher, struct session *session,
     const struct watcher_options *callbacks, struct state_coder *coder);
+
+/* Returns true if the leader fails to report expiries. Accepts NULL. */
+bool watch_needs_reporter(const struct watch *watch);
 
 /* For front_port.c: after all sessions. NULL is allowed. */
 void watch_close(struct watch *watch);

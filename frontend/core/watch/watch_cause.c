@@ -59,6 +59,9 @@ watch_end_text(enum watch_end end)
 	    [WATCH_END_STALE] =
 		"this node has lost contact with its cluster, or lags, and may "
 		"lack changes; resume the watch at another node",
+	    [WATCH_END_OVERDUE] =
+		"expired keys cannot be reported, because a disk is full or a "
+		"worker hangs; resume the watch later",
 	    [WATCH_END_NO_HISTORY] =
 		"the change history is not available yet; if this persists, "
 		"the node keeps none, because watch.history is 0B or there is "

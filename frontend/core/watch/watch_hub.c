@@ -1,7 +1,8 @@
 /*
  * When the feed has changes, the waiting watchers are scheduled, and a timer
  * calls their owners, each once in a round. A periodic tick opens the feed
- * again after it was lost, checks the quorum, and renews the mark.
+ * again after it was lost, checks the quorum and the expiries, and renews the
+ * mark.
  */
 #include "frontend/core/watch/watch_hub.h"
 
@@ -228,12 +229,21 @@ on_tick(void *context)
 	watch_quorum_tick(&watch->quorum);
 	if (watch->client_count > 0 && watch->feed != NULL)
 		watch_marker_renew(&watch->marker);
+	if (watch->client_count > 0 || watch->front->expiries != NULL)
+		watch_expiries_check(&watch->expiries, watch->feed);
 	is_quick =
 	    watch->quick_ticks > 0 && !watch_hub_is_live(watch, &sequence);
 	watch->quick_ticks -= is_quick;
 	count_unopened(watch, watch->tick_ms);
 	start_tick(watch, is_quick ? QUICK_TICK_MS : WATCH_TICK_MS);
 	wake_all(watch);
+}
+
+bool
+watch_needs_reporter(const struct watch *watch)
+{
+	return watch != NULL &&
+	    watch_expiries_need_substitute(&watch->expiries);
 }
 
 /* Start and end */
@@ -248,6 +258,7 @@ watch_create(struct front *front)
 	watch->log.interval_ms = 10000;
 	watch_quorum_init(&watch->quorum, front, on_unblocked, watch);
 	watch_marker_init(&watch->marker, front, on_unblocked, watch);
+	watch_expiries_init(&watch->expiries, &watch->marker);
 	for (unsigned i = 0; i < TURN_COUNT; i++)
 		TAILQ_INIT(&watch->watchers[i]);
 	watch->next = loop_timer_create(front->loop, on_next, watch);
@@ -261,6 +272,7 @@ watch_close(struct watch *watch)
 	if (watch == NULL)
 		return;
 	watch_quorum_deinit(&watch->quorum);
+	watch_expiries_deinit(&watch->expiries);
 	watch_marker_deinit(&watch->marker);
 	loop_timer_close(watch->next);
 	loop_timer_close(watch->tick);

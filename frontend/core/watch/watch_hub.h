@@ -1,7 +1,7 @@
 /*
  * watch_hub - the state that the watchers of one worker share: the open feed,
- * the order of their turns, the proof of a quorum and the mark. It is private
- * to this directory.
+ * the order of their turns, the proofs that they are current, and the mark. It
+ * is private to this directory.
  *
  * Threads  All on the loop's thread.
  */
@@ -17,6 +17,7 @@
 #include "common/protocols/access/rights.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/watch/watch.h"
+#include "frontend/core/watch/watch_expiries.h"
 #include "frontend/core/watch/watch_load.h"
 #include "frontend/core/watch/watch_mark.h"
 #include "frontend/core/watch/watch_quorum.h"
@@ -86,6 +87,7 @@ struct watch {
 	size_t client_count; /* of the watchers with a session */
 	struct watch_quorum quorum;
 	struct watch_marker marker;
+	struct watch_expiries expiries;
 };
 
 /* Sets watcher->watch, and schedules the watcher's first turn. */

@@ -5,6 +5,7 @@
 #include "common/base/arithmetic.h"
 #include "common/base/failure_timeout.h"
 #include "common/codec/integer.h"
+#include "common/engine/command/growth.h"
 #include "common/engine/feed/change.h"
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/loop/loop.h"
@@ -125,22 +126,24 @@ on_result(struct write_waiter *waiter, const struct write_result *result)
 }
 
 static void
-write_mark(struct watch_marker *marker, const struct watch_mark *mark)
+write_mark(
+    struct watch_marker *marker, const struct watch_mark *mark, bool is_gap)
 {
 	struct front *front = marker->front;
 	uint8_t value[WATCH_MARK_BYTES];
-	struct command command;
+	/* The second one lets a short disk admit the write. */
+	struct command commands[] = {{0}, growth_removal_marker()};
 	struct error ignored;
 
 	marker->written_kind =
 	    mark->sequence == 0 ? WATCH_MARK_FIRST : WATCH_MARK_RENEWED;
-	if (marker->owes_gap)
+	if (is_gap)
 		marker->written_kind = WATCH_MARK_LATE;
-	command = put_command(mark, view_reader_shown_ms(front->reader),
+	commands[0] = put_command(mark, view_reader_shown_ms(front->reader),
 	    marker->written_kind, value);
 	marker->written_ms = loop_now_ms(front->loop);
-	marker->is_writing = write_submit_group(front->write_client, &command,
-				 1, &marker->waiter, &ignored) == STATUS_OK;
+	marker->is_writing = write_submit_group(front->write_client, commands,
+				 2, &marker->waiter, &ignored) == STATUS_OK;
 	/* A client without room has it again soon. */
 	marker->has_failed = !marker->is_writing && ignored.code != STATUS_BUSY;
 }
@@ -180,7 +183,15 @@ watch_marker_renew(struct watch_marker *marker)
 	/* An older entry could be deleted before a new watch has started. */
 	marker->is_marked = mark.sequence != 0 && mark.age_ms < KEEP_MS / 2;
 	if (mark.sequence == 0 || mark.age_ms >= RENEW_MS || marker->owes_gap)
-		write_mark(marker, &mark);
+		write_mark(marker, &mark, marker->owes_gap);
+}
+
+void
+watch_marker_announce_gap(
+    struct watch_marker *marker, const struct watch_mark *mark)
+{
+	if (!marker->is_writing)
+		write_mark(marker, mark, true);
 }
 
 bool

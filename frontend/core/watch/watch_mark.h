@@ -32,7 +32,7 @@ struct change;
 enum watch_mark_kind {
 	WATCH_MARK_FIRST, /* the store was not watched before */
 	WATCH_MARK_RENEWED,
-	WATCH_MARK_LATE, /* a watch has started without the entry */
+	WATCH_MARK_LATE, /* watches may have missed an expiry */
 };
 
 struct watch_mark {
@@ -88,6 +88,10 @@ void watch_marker_deinit(struct watch_marker *marker);
 
 /* Writes or renews the entry if that is due. Call it while clients watch. */
 void watch_marker_renew(struct watch_marker *marker);
+
+/* Gives all watchers a gap, unless the entry has changed since it was read. */
+void watch_marker_announce_gap(
+    struct watch_marker *marker, const struct watch_mark *mark);
 
 /* Returns true if a watch may start now. Otherwise try again at on_change. */
 bool watch_marker_admit(struct watch_marker *marker);

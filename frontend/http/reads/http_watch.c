@@ -372,7 +372,9 @@ static bool
 is_printed(const struct http_watch *watch, const struct watch_event *event)
 {
 	return event->kind != WATCH_END ||
-	    (watch->has_begun && event->end == WATCH_END_STALE);
+	    (watch->has_begun &&
+		(event->end == WATCH_END_STALE ||
+		    event->end == WATCH_END_OVERDUE));
 }
 
 /* Returns true if there is room; if not, the watch resumes on drain. */
