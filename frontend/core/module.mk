@@ -56,7 +56,7 @@ $(call unit_tests,frontend/core,\
     session/test_reservations \
     store/test_exact_counts store/test_expiry_index store/test_reads \
     trace/test_trace_sampler trace/test_trace_words \
-    watch/test_watch \
+    watch/test_watch watch/test_watch_mark \
     worker/test_client_limits worker/test_memory_quota)
 $(call unit_tests,frontend/core,test_bus,tests/support/loop)
 $(call unit_tests,frontend/core,call/test_tcp_copies,tests/support/memory)
