@@ -61,8 +61,8 @@ $(call library,kvctl,\
     data/delete_verb.c data/document_verbs.c data/merged_scan.c \
     data/search_verbs.c data/watch_command.c data/watch_verb.c \
     db/cluster_log.c db/db_verbs.c db/dump_verb.c db/unfinished_import.c \
-    lock/command_guard.c lock/descendants.c lock/lease.c lock/lock_verb.c \
-    lock/lock_waiter.c \
+    lock/command_guard.c lock/contender.c lock/descendants.c lock/lease.c \
+    lock/lock_queue.c lock/lock_verb.c lock/lock_waiter.c \
     migrate/digest/document_digest.c migrate/digest/value_digest.c \
     migrate/export/export_json.c migrate/export/export_libraries.c \
     migrate/export/export_pipe.c migrate/export/export_redis.c \

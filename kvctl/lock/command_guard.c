@@ -65,6 +65,7 @@ struct guard_process {
 
 /* For the signal handler. */
 static volatile sig_atomic_t forwarding_socket = -1;
+static volatile sig_atomic_t has_got_sigint;
 
 /* Unlike the timeout of poll(), this timer includes time in suspension. */
 static int
@@ -357,6 +358,7 @@ on_signal(int number, siginfo_t *info, void *context)
 	int saved_errno = errno;
 
 	(void)context;
+	has_got_sigint |= number == SIGINT;
 	send_message(forwarding_socket, &request, sizeof(request));
 	errno = saved_errno;
 }
@@ -408,6 +410,9 @@ command_guard_wait(struct command_guard *guard, uint64_t until_ms)
 			return (struct guard_report){.event = GUARD_TIMEOUT};
 		wait_for_input(guard->timer, until_ms, guard->socket, -1);
 	}
+	/* Ctrl-C may end the command before the guard has this signal. */
+	if (has_got_sigint)
+		report.interrupt = SIGINT;
 	if (result > 0)
 		return report;
 	/* The guard's orphans are now children of this process. */

@@ -66,6 +66,18 @@ pause_for_retry(enum status status, uint64_t until_ms)
 	return true;
 }
 
+enum status
+lease_call(const struct lease *lease, const struct frame_request *request,
+    uint64_t until_ms, struct frame_reply *reply, struct error *err)
+{
+	enum status status;
+
+	do
+		status = call_store(lease, request, until_ms, reply, err);
+	while (pause_for_retry(status, until_ms));
+	return status;
+}
+
 /* Reads the key. OK: it is this contender's; NOT_FOUND; CONFLICT: another's. */
 static enum status
 read_lock(struct lease *lease, uint64_t until_ms, struct error *err)
@@ -157,26 +169,20 @@ lease_release(struct lease *lease, uint64_t until_ms, struct error *err)
 }
 
 static enum status
-try_acquire(struct lease *lease, bool reads_holder, uint64_t until_ms,
-    struct error *err)
+try_acquire(struct lease *lease, const struct frame_request *write,
+    uint64_t until_ms, struct error *err)
 {
-	const struct frame_request put = {.opcode = FRAME_OPCODE_PUT,
-	    .flags = FRAME_IF_ABSENT,
-	    .key = kvctl_key(lease->kvctl),
-	    .value = buffer_slice(&lease->identity),
-	    .ttl_ms = lease->ttl_ms};
 	struct frame_reply reply;
 	uint64_t sent_ms = moment_ms();
-	enum status status = call_store(lease, &put, until_ms, &reply, err);
+	enum status status = call_store(lease, write, until_ms, &reply, err);
 
-	lease->has_unknown_attempt |= status == STATUS_UNKNOWN;
 	if (status == STATUS_OK) {
-		lease->token = lease->sequence = reply.result.sequence;
+		lease->token = lease->sequence =
+		    frame_reply_last_result(&reply).sequence;
 		lease->renewed_ms = sent_ms;
 		if (moment_ms() < lease_time_ms(lease, LEASE_RENEW_PERCENT))
 			return STATUS_OK;
 	} else if (status == STATUS_CONFLICT &&
-	    (reads_holder || lease->has_unknown_attempt) &&
 	    read_lock(lease, until_ms, err) == STATUS_OK) {
 		lease->token = lease->sequence;
 	} else {
@@ -188,15 +194,31 @@ try_acquire(struct lease *lease, bool reads_holder, uint64_t until_ms,
 }
 
 enum status
-lease_acquire(struct lease *lease, bool reads_holder, struct error *err)
+lease_acquire(struct lease *lease, struct slice queue_key, struct error *err)
 {
+	const struct frame_request delete = {
+	    .opcode = FRAME_OPCODE_DELETE, .key = queue_key};
+	struct frame_request write = {.opcode = FRAME_OPCODE_PUT,
+	    .flags = FRAME_IF_ABSENT,
+	    .key = kvctl_key(lease->kvctl),
+	    .value = buffer_slice(&lease->identity),
+	    .ttl_ms = lease->ttl_ms};
 	uint64_t until_ms = moment_ms() + lease->kvctl->timeout_ms;
+	struct buffer list = {0};
 	enum status status;
 
+	if (queue_key.size > 0) {
+		frame_list_add_command(&list, &delete);
+		frame_list_add_command(&list, &write);
+		write = (struct frame_request){.opcode = FRAME_OPCODE_BATCH,
+		    .count = 2,
+		    .list = buffer_slice(&list)};
+	}
 	/* NOT_FOUND: the lock became free during the attempt. */
 	do
-		status = try_acquire(lease, reads_holder, until_ms, err);
+		status = try_acquire(lease, &write, until_ms, err);
 	while (status == STATUS_NOT_FOUND || pause_for_retry(status, until_ms));
+	buffer_deinit(&list);
 	return status;
 }
 
@@ -213,18 +235,14 @@ lease_find_restore_delay(struct lease *lease, uint64_t until_ms,
 	    .flags = FRAME_CONSISTENCY_QUORUM | FRAME_WITH_DEADLINES,
 	    .key = kvctl_key(lease->kvctl)};
 	struct frame_reply reply;
-	enum status status;
 	uint64_t token_ms = lease->token / SEQUENCES_PER_MS;
 	uint64_t written_ms;
 
 	*delay_ms = 0;
 	if (lease->token < SHARD_SEQUENCES)
 		return STATUS_OK;
-	do
-		status = call_store(lease, &get, until_ms, &reply, err);
-	while (pause_for_retry(status, until_ms));
-	if (status != STATUS_OK)
-		return status;
+	if (lease_call(lease, &get, until_ms, &reply, err) != STATUS_OK)
+		return err->code;
 	written_ms =
 	    sequence_of_time(u64_excess(reply.entry.ttl_ms, lease->ttl_ms)) /
 	    SEQUENCES_PER_MS;

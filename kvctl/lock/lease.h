@@ -20,6 +20,8 @@
 #define LEASE_TERMINATE_PERCENT 70
 #define LEASE_KILL_PERCENT 85
 
+struct frame_reply;
+struct frame_request;
 struct kvctl;
 
 struct lease {
@@ -30,7 +32,6 @@ struct lease {
 	/* When the last acknowledged write was sent; the TTL began later. */
 	uint64_t renewed_ms;
 	uint64_t sequence; /* of this contender's key; 0: it must be read */
-	bool has_unknown_attempt; /* an acquisition may have been applied */
 	/* The key as it was last read. */
 	struct buffer holder;
 	uint64_t remaining_ms; /* 0: it never expires */
@@ -47,12 +48,18 @@ lease_time_ms(const struct lease *lease, uint64_t percent)
 	return lease->renewed_ms + lease->ttl_ms * percent / 100;
 }
 
+/* Sends a request that may be repeated. */
+enum status
+lease_call(const struct lease *lease, const struct frame_request *request,
+    uint64_t until_ms, struct frame_reply *reply, struct error *err) MUST_CHECK;
+
 /*
- * Takes the lock if it is free, within --timeout. After CONFLICT, `holder` and
- * `remaining_ms` describe the other holder's lease, if `reads_holder` is set.
+ * Takes the lock if it is free, within --timeout. The same write deletes
+ * `queue_key`, unless that is empty. After CONFLICT, `holder` and
+ * `remaining_ms` describe the other holder's lease.
  */
 enum status lease_acquire(
-    struct lease *lease, bool reads_holder, struct error *err) MUST_CHECK;
+    struct lease *lease, struct slice queue_key, struct error *err) MUST_CHECK;
 
 /*
  * A restore may have lost the lock of a holder whose command is still running.

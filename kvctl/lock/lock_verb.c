@@ -18,8 +18,8 @@
 #include "kvctl/connect/node_client.h"
 #include "kvctl/data/data_verbs.h"
 #include "kvctl/lock/command_guard.h"
+#include "kvctl/lock/contender.h"
 #include "kvctl/lock/lease.h"
-#include "kvctl/lock/lock_waiter.h"
 
 /* As in etcdctl lock. */
 #define TTL_MS_DEFAULT 10000
@@ -33,9 +33,6 @@
 
 /* Most leftovers exit at once, such as the tee of a process substitution. */
 #define LEFTOVER_NOTE_MS 1000
-
-/* Of a holder's name in a message. */
-#define HOLDER_BYTES_MAX 100
 
 struct lock_options {
 	uint64_t ttl_ms;
@@ -122,7 +119,7 @@ take_options(const struct kvctl *kvctl, struct lock_options *out)
 	return code == EXIT_DONE ? take_command(kvctl, out) : code;
 }
 
-/* -- Waiting -- */
+/* -- Connecting -- */
 
 static enum exit_code
 connect_store(const struct kvctl *kvctl)
@@ -137,57 +134,6 @@ connect_store(const struct kvctl *kvctl)
 			   "may drop a lock that is held; use another --db",
 		    kvctl->database);
 	return code;
-}
-
-static void
-note_holder(const struct lock_run *run, const char *action)
-{
-	struct slice holder = buffer_slice(&run->lease.holder);
-	struct buffer text = {0};
-
-	holder.size = u64_min(holder.size, HOLDER_BYTES_MAX);
-	kvctl_note("%s %s, which is held by %s%s", action, run->name,
-	    output_escape_string(&text, holder),
-	    run->lease.remaining_ms == 0 ? " and never expires" : "");
-	buffer_deinit(&text);
-}
-
-/* CONFLICT: the lock was not free in time. */
-static enum status
-acquire_lock(struct lock_run *run, struct error *err)
-{
-	const struct lock_options *options = &run->options;
-	uint64_t began_ms = moment_ms();
-	uint64_t until_ms =
-	    began_ms + u64_min(options->wait_ms, UINT64_MAX - began_ms);
-	struct lock_waiter waiter;
-	bool has_waited = false;
-	bool is_released = false;
-	enum status status;
-
-	lock_waiter_init(&waiter, run->kvctl);
-	for (;;) {
-		/* After a release, the watch reports the next holder's TTL. */
-		status = lease_acquire(
-		    &run->lease, !is_released || options->is_verbose, err);
-		if (status != STATUS_CONFLICT || moment_ms() >= until_ms)
-			break;
-		if (!has_waited &&
-		    (options->is_verbose || run->lease.remaining_ms == 0))
-			note_holder(run, "waiting for");
-		has_waited = true;
-		is_released = lock_waiter_wait(&waiter,
-		    is_released ? options->ttl_ms : run->lease.remaining_ms,
-		    until_ms);
-	}
-	lock_waiter_deinit(&waiter);
-	if (options->is_verbose && status == STATUS_CONFLICT)
-		note_holder(run, "giving up on");
-	if (options->is_verbose && status == STATUS_OK)
-		kvctl_note("acquired %s after %.3f s, with the token %" PRIu64,
-		    run->name, (double)(moment_ms() - began_ms) / 1000,
-		    run->lease.token);
-	return status;
 }
 
 /* -- Holding -- */
@@ -372,7 +318,8 @@ run_with_guard(struct lock_run *run)
 
 	if (code != EXIT_DONE)
 		return code;
-	status = acquire_lock(run, &err);
+	status = contender_acquire(
+	    &run->lease, run->options.wait_ms, run->options.is_verbose, &err);
 	if (status == STATUS_OK)
 		return conclude(run, hold_lock(run));
 	if (status == STATUS_CONFLICT)

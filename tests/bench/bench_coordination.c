@@ -15,6 +15,7 @@
  */
 #include <arpa/inet.h>
 #include <err.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -87,6 +88,7 @@ connect_client(struct run *run, struct store_client *client, const char *port)
 	CHECK(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) == 0);
 	CHECK(epoll_ctl(run->epoll_fd, EPOLL_CTL_ADD, fd, &event) == 0);
 	client->fd = fd;
+	client->epoll_fd = run->epoll_fd;
 	client->number = ++run->last_number;
 	run->store->open(client);
 	flush_client(client);
@@ -105,16 +107,17 @@ static void
 read_client(struct run *run, struct store_client *client)
 {
 	uint64_t events = client->events;
-	ssize_t size = recv(client->fd,
-	    buffer_reserve(&client->input, READ_BYTES), READ_BYTES, 0);
+	ssize_t size =
+	    recv(client->fd, buffer_reserve(&client->input, READ_BYTES),
+		READ_BYTES, MSG_DONTWAIT);
 
-	if (size <= 0)
+	if (size == 0 || (size < 0 && errno != EAGAIN))
 		errx(1, "the server has closed a connection");
-	buffer_commit(&client->input, (size_t)size);
+	buffer_commit(&client->input, size > 0 ? (size_t)size : 0);
 	run->store->receive(client);
 	flush_client(client);
 	run->events += client->events - events;
-	if (client->token == 0)
+	if (client->token == 0 || run->holder == client)
 		return;
 	if (run->holder != NULL)
 		errx(1, "two clients hold the lock");
@@ -230,19 +233,17 @@ measure_events(struct run *run)
 	printf("}\n");
 }
 
-/* Returns the next holder, after checking that it is a handover. */
+/* Returns the next holder, after checking its token. */
 static struct store_client *
-await_holder(
-    struct run *run, const struct store_client *previous, uint64_t *token)
+await_holder(struct run *run, uint64_t *token)
 {
 	struct store_client *holder;
 
 	while (run->holder == NULL)
 		read_ready_clients(run);
 	holder = run->holder;
-	if (holder == previous || holder->token <= *token)
-		errx(1,
-		    "the holder has not changed, or its token has not risen");
+	if (holder->token <= *token)
+		errx(1, "the token has not risen");
 	*token = holder->token;
 	holder->token = 0;
 	run->holder = NULL;
@@ -253,7 +254,7 @@ static void
 measure_lock(struct run *run)
 {
 	uint64_t *turns = mem_new_array(run->count, sizeof(*turns));
-	struct store_client *holder = NULL;
+	struct store_client *holder;
 	uint64_t handovers = 0;
 	uint64_t token = 0;
 
@@ -262,13 +263,15 @@ measure_lock(struct run *run)
 		run->store->lock(&run->clients[i]);
 		flush_client(&run->clients[i]);
 	}
-	holder = await_holder(run, holder, &token);
+	holder = await_holder(run, &token);
 	do {
+		const struct store_client *previous = holder;
+
 		run->store->pass_lock(holder);
 		flush_client(holder);
-		holder = await_holder(run, holder, &token);
+		holder = await_holder(run, &token);
 		turns[holder - run->clients]++;
-		handovers++;
+		handovers += holder != previous;
 	} while (!is_over(run));
 	print_totals(run, handovers);
 	for (size_t i = 0; i < run->count; i++)

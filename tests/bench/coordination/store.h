@@ -19,6 +19,7 @@
 
 struct store_client {
 	int fd;
+	int epoll_fd; /* a store may add a second socket, for receive() */
 	uint64_t number; /* unique among the clients of all runs; not 0 */
 	struct buffer input;
 	struct buffer output;
@@ -41,7 +42,7 @@ struct store {
 	/* Prepares for a lock. The name is borrowed until close(). */
 	void (*contend)(struct store_client *client, struct slice name);
 	void (*lock)(struct store_client *client);
-	/* Releases the lock, and contends again after another has had it. */
+	/* Releases the lock, and at once contends again. */
 	void (*pass_lock)(struct store_client *client);
 };
 
