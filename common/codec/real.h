@@ -18,20 +18,6 @@
 /* Returns the size, without the NUL that it writes. */
 size_t real_format(double number, char text[REAL_BYTES_MAX]);
 
-/* With a NUL. Longer texts are truncated. */
-#define REAL_FIXED_BYTES_MAX 64
-#define REAL_DECIMALS_MAX 17
-
-/* As printf("%.*f"), with 1 to REAL_DECIMALS_MAX decimals. Returns the size. */
-size_t real_format_fixed(
-    double number, unsigned decimals, char text[REAL_FIXED_BYTES_MAX]);
-
-/*
- * Parses a short number such as -12.5 as strtod() does, but faster. Returns
- * false for any other text, which may still be a number.
- */
-bool real_parse_short(struct slice text, double *out);
-
 /*
  * Takes what C calls a floating number; false for all else, and for no number.
  */

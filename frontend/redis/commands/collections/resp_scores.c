@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "common/codec/decimal.h"
-#include "common/codec/real.h"
 #include "frontend/redis/commands/collections/resp_elements.h"
 #include "frontend/redis/commands/type_resp.h"
 #include "common/protocols/resp/resp_writer.h"
@@ -24,16 +23,13 @@ parse(struct slice text, size_t *used)
 	double number;
 	char *end;
 
-	errno = 0;
-	*used = text.size;
-	if (real_parse_short(text, &number))
-		return number;
 	*used = SIZE_MAX;
 	if (text.size >= sizeof(copy))
 		return 0;
 	if (text.size > 0)
 		memcpy(copy, text.data, text.size);
 	copy[text.size] = '\0';
+	errno = 0;
 	number = strtod(copy, &end);
 	*used = (size_t)(end - copy);
 	return number;
