@@ -3,13 +3,12 @@
  * the limits, and yields commands that a batch accepts. Simple JSON in a PUT is
  * parsed in place, and other JSON by a library; adding an escape selects the
  * library, and must not change the result. A string that a PUT can write to a
- * key can also be written to a field. json_tree_load() agrees with jansson.
+ * key can also be written to a field.
  */
 #include "common/base/arena.h"
 #include "common/engine/command/command.h"
 #include "common/codec/append.h"
 #include "common/engine/types/elements.h"
-#include "common/engine/types/json/json_tree.h"
 #include "frontend/http/writes/http_batch.h"
 #include "frontend/http/message/http_conditions.h"
 #include "frontend/http/writes/http_edit_body.h"
@@ -210,25 +209,11 @@ take_conditions(struct slice text)
 	}
 }
 
-static void
-compare_parsers(struct slice body)
-{
-	json_error_t error;
-	json_t *tree = json_tree_load(body, &error);
-	json_t *wanted = json_loadb((const char *)body.data, body.size,
-	    JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
-
-	CHECK(wanted == NULL ? tree == NULL : json_equal(tree, wanted));
-	json_decref(tree);
-	json_decref(wanted);
-}
-
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct slice body = slice_of(data, size);
 
-	compare_parsers(body);
 	parse_batch(body);
 	parse_cut(body, false);
 	parse_cut(body, true);

@@ -9,12 +9,11 @@ $(call library,common/engine/types,\
     value_parts.c value_type.c \
     json/document_module.c json/element_json.c json/elements_json.c \
     json/hash_json.c json/json_parts.c json/json_stream_state.c \
-    json/json_token.c json/json_tree.c json/list_json.c json/set_json.c \
-    json/sorted_set_json.c json/stream_groups_json.c json/stream_json.c \
-    json/value_json.c,\
+    json/json_token.c json/list_json.c json/set_json.c json/sorted_set_json.c \
+    json/stream_groups_json.c json/stream_json.c json/value_json.c,\
     common/engine/document,\
     -ljansson -lm)
 $(call unit_tests,common/engine/types,\
     test_elements test_hyperloglog test_large test_members test_packed \
     test_tree test_type_encoding test_value_parts \
-    json/test_elements_json json/test_json_tree)
+    json/test_elements_json)

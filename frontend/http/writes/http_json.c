@@ -5,7 +5,6 @@
 #include "common/codec/base64.h"
 #include "common/codec/encoding.h"
 #include "common/codec/json_text.h"
-#include "common/engine/types/json/json_tree.h"
 #include "frontend/http/message/http_ttl.h"
 
 /* Names of members that a message lists. */
@@ -72,15 +71,14 @@ http_json_load(
 		    "the request body is empty; expected a JSON object");
 		return NULL;
 	}
-	/* Each value that is counted takes at least one byte. */
-	if (text.size > values_max &&
-	    http_json_count_values(text) > values_max) {
+	if (http_json_count_values(text) > values_max) {
 		http_problem_set_field(problem, 413, "body",
 		    "the body has more than %zu JSON values", values_max);
 		problem->limit = values_max;
 		return NULL;
 	}
-	root = json_tree_load(text, &error);
+	root = json_loadb((const char *)text.data, text.size,
+	    JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
 	if (root == NULL) {
 		http_problem_set_field(problem, 400, "body",
 		    "the request body is not valid JSON: line %d, column %d: "

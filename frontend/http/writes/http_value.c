@@ -82,24 +82,6 @@ document_take(struct slice text, struct arena *arena, struct command *command,
 		"the document is refused: %s", err.text);
 }
 
-static uint64_t
-initial_bit(const char *name)
-{
-	return (uint64_t)1 << (name[0] & 63);
-}
-
-/* The first letters of the members exclude most names without a lookup. */
-static uint64_t
-collect_initials(const json_t *object)
-{
-	uint64_t initials = 0;
-
-	for (void *at = json_object_iter((json_t *)object); at != NULL;
-	     at = json_object_iter_next((json_t *)object, at))
-		initials |= initial_bit(json_object_iter_key(at));
-	return initials;
-}
-
 bool
 http_value_take(const struct body_item *item, struct arena *arena,
     struct command *command, struct slice *parts, struct http_problem *problem)
@@ -108,13 +90,11 @@ http_value_take(const struct body_item *item, struct arena *arena,
 	const struct json_member *collection = NULL;
 	const struct json_member *extra = NULL;
 	const char *found = NULL;
-	uint64_t initials = collect_initials(object);
 
 	for (size_t i = 0; i < HTTP_VALUE_NAME_COUNT; i++) {
 		const struct json_member *member;
 
-		if ((initials & initial_bit(names[i])) == 0 ||
-		    json_object_get(object, names[i]) == NULL)
+		if (json_object_get(object, names[i]) == NULL)
 			continue;
 		member = elements_json_find(slice_of_string(names[i]));
 		if (member != NULL && member->is_extra) {

@@ -4,7 +4,6 @@
 #include "common/base/word.h"
 #include "common/engine/types/elements.h"
 #include "common/engine/types/json/json_token.h"
-#include "common/engine/types/json/json_tree.h"
 #include "common/engine/types/json/type_json.h"
 
 #define PAIR(type, number, module, name) \
@@ -95,7 +94,8 @@ elements_json_parse(
 	json_t *json;
 
 	text = elements_json_quote_numbers(text, member, &quoted);
-	json = json_tree_load(text, &error);
+	json = json_loadb((const char *)text.data, text.size,
+	    JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &error);
 	buffer_deinit(&quoted);
 	if (json == NULL)
 		(void)error_set(err, STATUS_INVALID,
