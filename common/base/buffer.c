@@ -127,18 +127,12 @@ buffer_append_prefix_end(struct buffer *buffer, struct slice prefix)
 void
 buffer_printf(struct buffer *buffer, const char *format, ...)
 {
-	/* Many calls append a literal, for which vsnprintf() is far slower. */
-	size_t size = (size_t)(strchrnul(format, '%') - format);
-	char *place = (char *)buffer_reserve(buffer, size + 1);
+	char *place = (char *)buffer_reserve(buffer, 1);
 	size_t room = buffer->capacity - buffer->end;
 	va_list arguments;
+	size_t size;
 	int printed;
 
-	if (format[size] == '\0') {
-		memcpy(place, format, size + 1);
-		buffer->end += size;
-		return;
-	}
 	va_start(arguments, format);
 	printed = vsnprintf(place, room, format, arguments);
 	va_end(arguments);

@@ -181,8 +181,8 @@ struct value_tree {
 const struct tree *value_tree_open(struct value_tree *value);
 
 /*
- * Lets the searches of an open tree use the store's decoded nodes, if that
- * pays for at least so many. They must be done before the reader is refreshed.
+ * Lets an open tree use the store's decoded nodes, if `search_count` searches
+ * make that worthwhile. They must be done before the reader is refreshed.
  */
 void value_tree_use_cache(struct value_tree *value, unsigned search_count);
 

@@ -7,7 +7,7 @@
  *
  * Failure  Upstash's client never reconnects. So a subscription whose link is
  *          lost, or that is handed over, subscribes again. The repeated event
- *          `subscribe` tells the client that it may have missed messages. If
+ *          `subscribe` warns the client that it may have missed messages. If
  *          that fails, the response ends with the event `error`.
  * Limits   The link is not read while the client has unread events. Messages
  *          then queue at the TCP worker, which limits them.

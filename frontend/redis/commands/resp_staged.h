@@ -47,8 +47,8 @@ struct resp_staging {
 	/* KV.SEQUENCE has met an uncommitted write, which has no sequence. */
 	bool needs_sequence;
 	/*
-	 * Not 0: the queued group only replaces its key with so many elements,
-	 * and that number is the reply.
+	 * If not 0, the queued group only replaces its key with this number of
+	 * elements, which is also the reply.
 	 */
 	uint64_t stored_count;
 };

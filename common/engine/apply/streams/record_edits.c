@@ -89,7 +89,7 @@ sort_edits(struct record_edits *edits)
 	edits->count = kept;
 }
 
-/* Adds an edit of the run's leaf, after the records that lie before it. */
+/* Adds an edit of the run's leaf, after the records that precede it. */
 static enum status
 add_to_run(const struct record_edits *edits, const struct record_edit *edit,
     struct run *run, const struct tree *tree, struct error *err)

@@ -151,7 +151,7 @@ expect_checksums(struct table_reader *reader, struct table_pin *pin,
 {
 	uint64_t offset = start / TABLE_PIECE_BYTES * TABLE_CHECKSUM_BYTES;
 
-	/* A whole piece counts as read, and may lie in two pages. */
+	/* A whole piece counts as read, and may span two pages. */
 	return table_reader_expect_section(reader, pin, TABLE_SECTION_PAGE_SUMS,
 	    offset - offset % TABLE_PIECE_BYTES, TABLE_PIECE_BYTES, false, err);
 }

@@ -109,10 +109,11 @@ reads_only_part(const struct lookup_call *call)
 static inline bool
 skips_value(const struct lookup_call *call)
 {
-	return UNLIKELY(block_value_is_large(call->out->value.size)) &&
-	    (call->pin->skips_strings || reads_only_part(call)) &&
-	    (!value_type_has_header(call->out->type) ||
-		call->pin->skips_all_types);
+	if (LIKELY(!block_value_is_large(call->out->value.size)))
+		return false;
+	if (value_type_has_header(call->out->type))
+		return call->pin->skip == TABLE_SKIP_ALL;
+	return call->pin->skip != TABLE_SKIP_NONE || reads_only_part(call);
 }
 
 /* Copies the pin's part of a mapped value, and verifies its pages. */

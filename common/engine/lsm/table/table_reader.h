@@ -35,15 +35,20 @@ struct table_block;
 struct table_misses;
 struct table_reader;
 
+/* The long values of which a lookup may return only the size, and NULL data. */
+enum table_skip {
+	TABLE_SKIP_NONE,
+	TABLE_SKIP_STRINGS,
+	TABLE_SKIP_ALL
+};
+
 /* Keeps the bytes of a result alive. A zeroed one holds nothing. */
 struct table_pin {
 	struct table_block *block; /* owned; may be NULL */
 	/* Borrowed: what is not in memory is added there; NULL: waited for. */
 	struct table_misses *misses;
-	/* A lookup may return only the size of a long string, and NULL data. */
-	bool skips_strings;
-	bool skips_all_types; /* likewise for other long values */
-	/* Borrowed, or NULL. It may do so too after copying this part. */
+	enum table_skip skip;
+	/* Borrowed, or NULL. A string may be skipped once this is copied. */
 	const struct string_part *part;
 };
 

@@ -50,13 +50,13 @@ view_count_hidden(struct view *view, size_t index, unsigned count,
     struct rng *rng, unsigned *hidden_count, struct error *err)
 {
 	struct draw draw = {.reader = view->tables[index].reader};
-	bool skipped_strings = view->pin.skips_strings;
+	enum table_skip skip_before = view->pin.skip;
 	enum status status = STATUS_OK;
 
 	*hidden_count = 0;
 	if (view->tables[index].summary->entry_count == 0)
 		return STATUS_OK;
-	view->pin.skips_strings = view->pin.skips_all_types = true;
+	view->pin.skip = TABLE_SKIP_ALL;
 	for (unsigned i = 0; i < count && status == STATUS_OK; i++) {
 		double offset = (double)rng_below(rng, UINT32_MAX) / UINT32_MAX;
 
@@ -66,8 +66,7 @@ view_count_hidden(struct view *view, size_t index, unsigned count,
 			status = check_entry(view, &draw, err);
 		*hidden_count += draw.is_hidden;
 	}
-	view->pin.skips_strings = skipped_strings;
-	view->pin.skips_all_types = false;
+	view->pin.skip = skip_before;
 	table_pin_release(&draw.pin);
 	return status;
 }

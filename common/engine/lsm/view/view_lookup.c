@@ -253,9 +253,8 @@ find_in_tables(struct view_request *request,
 }
 
 /*
- * `cover` is the greatest sequence of a range tombstone seen on the way. What
- * lies in sources not yet visited is older than all of those visited, so as
- * soon as there is a cover and no entry, the answer is known.
+ * `cover` is the greatest sequence of the range tombstones seen so far. Later
+ * sources are older, so a cover without an entry ends the search.
  */
 static enum status
 find_guarded(void *context, struct error *err)

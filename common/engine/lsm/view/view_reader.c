@@ -305,7 +305,8 @@ void
 view_reader_skip_strings(struct view_reader *reader, bool skips)
 {
 	if (reader->view != NULL)
-		reader->view->pin.skips_strings = skips;
+		reader->view->pin.skip =
+		    skips ? TABLE_SKIP_STRINGS : TABLE_SKIP_NONE;
 }
 
 void

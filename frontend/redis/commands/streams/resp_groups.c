@@ -6,7 +6,7 @@
 #include "common/protocols/resp/resp_writer.h"
 #include "common/engine/reader/tcp_store.h"
 
-/* A command that reads a group goes on to search its lists or its entries. */
+/* A command that reads a group then searches its lists or its entries. */
 #define GROUP_SEARCHES_MIN 4
 
 /* Of a key or a group in an error message. */
