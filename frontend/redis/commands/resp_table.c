@@ -46,19 +46,40 @@ _Static_assert(UINT64_MAX >> CMD_FREE_FLAGS ==
 	    ),
     "the rows use every flag but the CMD_FREE_FLAGS highest");
 
-/* A case-insensitive hash byte of each name, which rules out most rows. */
-#define HINT(size, first, middle, last)                    \
-	((uint8_t)(7u * (size) + 31u * ((first) | 0x20u) + \
-	    113u * ((middle) | 0x20u) + 5u * ((last) | 0x20u)))
-#define HINT_OF(name, size) \
-	HINT(size, (name)[0], (name)[(size) / 2], (name)[(size)-1])
+#define SLOT_BITS 11U
+#define SLOTS (1U << SLOT_BITS)
 
-static const uint8_t hints[] = {
-#define RESP_COMMAND(name, ...) HINT_OF(name, sizeof(name) - 1),
-#include "common/protocols/commands/redis_commands.def"
-#define RESP_SUBCOMMAND(container, name, ...) HINT_OF(name, sizeof(name) - 1),
-#include "common/protocols/commands/redis_commands.def"
-};
+_Static_assert(RESP_ROWS < SLOTS / 2, "probe sequences stay short");
+
+/* A hash table of the rows, with linear probing: a row's number plus 1. */
+static uint16_t slots[SLOTS];
+
+/* Hashes a name that is not empty, ignoring its case. */
+static inline uint32_t
+first_slot(struct slice name)
+{
+	uint32_t sample = (uint32_t)name.data[0] |
+	    (uint32_t)name.data[name.size / 4] << 8U |
+	    (uint32_t)name.data[name.size / 2] << 16U |
+	    (uint32_t)name.data[name.size - 1] << 24U;
+
+	return ((sample | 0x20202020U) + (uint32_t)name.size) * 0x9e3779b1U >>
+	    (32U - SLOT_BITS);
+}
+
+static __attribute__((constructor)) void
+fill_slots(void)
+{
+	for (unsigned i = 0; i < RESP_ROWS; i++) {
+		const struct resp_command *row = &resp_commands[i];
+		uint32_t slot =
+		    first_slot(slice_of(row->name, row->name_bytes));
+
+		while (slots[slot] != 0)
+			slot = (slot + 1) % SLOTS;
+		slots[slot] = (uint16_t)(i + 1);
+	}
+}
 
 /* Whether that is its name, in any case. */
 static inline bool
@@ -76,24 +97,25 @@ is_named(const struct resp_command *row, struct slice name)
 	return true;
 }
 
-/* Each request comes by here. */
+static inline bool
+is_in_container(const struct resp_command *row, const char *container)
+{
+	return container == NULL || row->container == NULL
+	    ? container == row->container
+	    : strcmp(container, row->container) == 0;
+}
+
 static inline const struct resp_command *
 find(const char *container, struct slice name)
 {
-	const uint8_t *at = &hints[container == NULL ? 0 : RESP_SUBCOMMANDS];
-	const uint8_t *end =
-	    &hints[container == NULL ? RESP_SUBCOMMANDS : RESP_ROWS];
-
 	if (name.size == 0)
 		return NULL;
-	for (; (at = memchr(at, HINT_OF(name.data, name.size),
-		    (size_t)(end - at))) != NULL;
-	     at++) {
-		const struct resp_command *row = &resp_commands[at - hints];
+	for (uint32_t slot = first_slot(name); slots[slot] != 0;
+	     slot = (slot + 1) % SLOTS) {
+		const struct resp_command *row =
+		    &resp_commands[slots[slot] - 1];
 
-		if (is_named(row, name) &&
-		    (container == NULL ||
-			strcmp(container, row->container) == 0))
+		if (is_in_container(row, container) && is_named(row, name))
 			return row;
 	}
 	return NULL;
