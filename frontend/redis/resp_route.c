@@ -162,29 +162,12 @@ precedes_scripts(struct resp *resp, const struct request *request)
 	return true;
 }
 
-/*
- * A COPY takes the write route only after other such commands, so the newest
- * pending write stands for all.
- */
-static bool
-has_only_pending_copies(const struct pending_writes *writes)
-{
-	struct resp_pending newest;
-
-	if (writes->count == 0)
-		return false;
-	memcpy(&newest, pending_writes_newest(writes)->note, sizeof(newest));
-	return newest.form == PENDING_APPLIED && newest.transaction == NULL &&
-	    resp_commands[newest.row].kind == KIND_COPY;
-}
-
 static __attribute__((noinline)) bool
 is_bulk_write(struct resp *resp)
 {
 	struct front *front = resp->tcp->front;
 	const struct bulk_conditions conditions = {
 	    .has_pending_writes = resp->session->writes.count > 0,
-	    .are_all_copies = has_only_pending_copies(&resp->session->writes),
 	    .is_disk_short = write_status_is_short(
 		front->write_status, loop_now_ms(front->loop))};
 	struct bulk_estimate estimate = {false, REMOVED_COUNT_UNKNOWN};

@@ -321,6 +321,7 @@ run_queued_script(struct script_round *round,
 /*
  * Returns true for a command that the write route runs without a time limit. It
  * gets none here either, so that a MULTI does not fail because of its route.
+ * COPY only queues one write, or a recipe.
  */
 static bool
 is_untimed(const struct resp_call *call)
@@ -328,7 +329,8 @@ is_untimed(const struct resp_call *call)
 	const struct resp_command *command = call->command;
 
 	return !document_route_needs_worker(call) &&
-	    (command->route == ROUTE_WRITE || (command->flags & CMD_FAST) != 0);
+	    (command->route == ROUTE_WRITE || command->kind == KIND_COPY ||
+		(command->flags & CMD_FAST) != 0);
 }
 
 /* Runs one command of a MULTI. False if it was ended. */

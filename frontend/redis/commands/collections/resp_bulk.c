@@ -263,18 +263,12 @@ copy_in_memory(struct resp_call *call, const struct value_view *source,
 	return answer;
 }
 
-enum peek {
-	PEEK_FAILED,
-	PEEK_STRING,
-	PEEK_OTHER, /* a collection, an opaque value, or nothing */
-};
-
 /*
  * Opens the command's first key without writing errors. A value that has
  * another type, or cannot be read, counts as empty. The elements of an inline
- * one are borrowed until the next lookup.
+ * one are borrowed until the next lookup. Returns false if it cannot be read.
  */
-static enum peek
+static bool
 peek_collection(
     const struct resp_call *call, struct arena *memory, struct value_view *out)
 {
@@ -289,21 +283,23 @@ peek_collection(
 	if (key.size == 0 || key.size > KEY_BYTES_MAX ||
 	    store->ask(store->context, call->database, key, &entry, &found,
 		&ignored) != STATUS_OK)
-		return PEEK_FAILED;
-	if (found && value_type_is_string(entry.type))
-		return PEEK_STRING;
-	if (!found || (value_type_is_collection(type) && entry.type != type))
-		return PEEK_OTHER;
+		return false;
+	if (!found || value_type_is_string(entry.type) ||
+	    (value_type_is_collection(type) && entry.type != type))
+		return true;
 	entry.key = key;
 	if (value_result_is_large(entry.value))
 		entry.value = arena_dup(memory, entry.value);
 	if (value_view_open_copy(store, &entry, out))
-		return PEEK_OTHER;
+		return true;
 	*out = value_view_empty(type);
-	return PEEK_FAILED;
+	return false;
 }
 
-/* storaged can move a large collection, but cannot copy it. */
+/*
+ * storaged can move a large collection, but cannot copy it. Another client may
+ * make any source one, so COPY never takes the write route.
+ */
 bool
 resp_bulk_copy(
     struct resp_call *call, const struct command *copy, enum answer *answer)
@@ -365,19 +361,6 @@ resp_has_long_bounds(const struct resp_call *call)
 	    resp_is_called(call, "zremrangebylex");
 }
 
-/*
- * Pending writes may make the source a large collection, unless they only copy
- * inline values. Other clients may do so too, but hardly to a string.
- */
-static bool
-copies_bulk(const struct value_view *source, bool is_string,
-    struct bulk_conditions conditions)
-{
-	return source->is_large ||
-	    (conditions.has_pending_writes &&
-		!(conditions.are_all_copies && is_string));
-}
-
 struct bulk_estimate
 resp_bulk_estimate(
     const struct resp_call *call, struct bulk_conditions conditions)
@@ -385,25 +368,22 @@ resp_bulk_estimate(
 	struct bulk_estimate estimate = {false, REMOVED_COUNT_UNKNOWN};
 	struct arena memory = {0};
 	struct value_view view;
-	enum peek peek;
+	bool is_read;
 
 	if (call->command->kind == KIND_RESTORE)
 		return (struct bulk_estimate){.is_bulk = restores_bulk(call)};
 	if (resp_has_long_bounds(call))
 		return (struct bulk_estimate){.is_bulk = true};
-	peek = peek_collection(call, &memory, &view);
+	is_read = peek_collection(call, &memory, &view);
 	if ((call->command->flags & CMD_BULK_BY_ARGUMENTS) != 0)
 		estimate.is_bulk = resp_has_bulk_arguments(
 		    call, &view, conditions.has_pending_writes);
-	else if (call->command->kind == KIND_COPY)
-		estimate.is_bulk =
-		    copies_bulk(&view, peek == PEEK_STRING, conditions);
 	else if (view.type == VALUE_STREAM)
 		estimate.is_bulk =
 		    count_pending(call, &view) > QUICK_PENDING_COUNT_MAX;
 	else if (view.type == VALUE_SET)
 		estimate = estimate_pop(call, &view, conditions);
-	else if (peek != PEEK_FAILED)
+	else if (is_read)
 		estimate = estimate_range_removal(call, &view, conditions);
 	arena_deinit(&memory);
 	return estimate;

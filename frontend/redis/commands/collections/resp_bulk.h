@@ -1,8 +1,8 @@
 /*
  * resp_bulk - writes that are too large for one group of storaged.
  *
- * Most calls of COPY, RESTORE, SPOP, ZREMRANGEBYSCORE, SADD and their siblings
- * are small, and take the write route. These functions recognize the large
+ * Most calls of RESTORE, SPOP, ZREMRANGEBYSCORE, SADD and their siblings are
+ * small, and take the write route. These functions recognize the large
  * ones, which take the transaction route, and run them there. A large write
  * changes its collection in place if storaged can apply that in one group.
  * Otherwise it builds a new version of the collection (resp_staged.h).
@@ -21,7 +21,6 @@ struct resp_range;
 
 struct bulk_conditions {
 	bool has_pending_writes; /* of the client, which the store lacks */
-	bool are_all_copies; /* they are COPY commands of inline values */
 	bool is_disk_short;
 };
 

@@ -24,9 +24,6 @@ find_need_for_worker(const struct multi_facts *facts)
 	/* Groups that are not joined could be applied in parts. */
 	if (facts->lacks_room_to_join)
 		return "no_room_to_join";
-	/* A batch refuses to copy a large collection. */
-	if (facts->copies)
-		return "copies";
 	/* storaged counts a read of elements as a use of the key. */
 	if (facts->reads_without_touch)
 		return "no_touch";

@@ -25,7 +25,6 @@ struct multi_facts {
 	bool has_queries; /* FT commands, and then no others */
 	bool has_worker_command; /* such as EVAL or PFADD */
 	bool scans_keys; /* KEYS, SCAN, DBSIZE or RANDOMKEY */
-	bool copies;
 	bool enlarges; /* CMD_ENLARGES */
 	bool has_slow_command; /* without CMD_FAST */
 

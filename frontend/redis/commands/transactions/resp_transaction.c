@@ -294,7 +294,6 @@ classify(struct resp_transaction *transaction, const struct resp_call *call)
 	    (flags &
 		(CMD_LISTS | CMD_COUNTS | CMD_ALL_KEYS | CMD_SCANS_SLOT)) != 0;
 	facts->has_queries = command->kind == KIND_SEARCH;
-	facts->copies |= command->kind == KIND_COPY;
 	facts->enlarges |= (flags & CMD_ENLARGES) != 0;
 	facts->has_slow_command |= (flags & CMD_FAST) == 0;
 	transaction->publishes |= command->kind == KIND_PUBLISH;

@@ -30,7 +30,6 @@ static const struct row {
     {WRITES(.has_invalid_mutation = true), "invalid_mutation",
 	ROUTE_TRANSACTION},
     {WRITES(.lacks_room_to_join = true), "no_room_to_join", ROUTE_TRANSACTION},
-    {WRITES(.copies = true), "copies", ROUTE_TRANSACTION},
     {WRITES(.reads_without_touch = true), "no_touch", ROUTE_TRANSACTION},
     {WRITES(.may_drain_queue = true), "may_drain_queue", ROUTE_TRANSACTION},
     {WRITES(.reads_chunks = true), "reads_chunks", ROUTE_TRANSACTION},
