@@ -1,6 +1,6 @@
 #include "common/engine/lsm/record/range_set.h"
 
-#include <stdlib.h>
+#include <string.h>
 
 #include "common/base/array.h"
 #include "common/base/check.h"
@@ -11,24 +11,6 @@ struct sweep {
 	const struct range_tombstone **heap;
 	size_t count;
 };
-
-static int
-compare_starts(const void *a, const void *b)
-{
-	const struct range_tombstone *x = a;
-	const struct range_tombstone *y = b;
-
-	return slice_compare(x->start, y->start);
-}
-
-static int
-compare_slices(const void *a, const void *b)
-{
-	const struct slice *x = a;
-	const struct slice *y = b;
-
-	return slice_compare(*x, *y);
-}
 
 void
 range_set_add(struct range_set *set, const struct range_tombstone *range)
@@ -83,19 +65,46 @@ sweep_pop(struct sweep *sweep)
 	sweep->heap[index] = last;
 }
 
-/* All starts and ends, sorted. */
-static size_t
-sort_bounds(const struct range_set *set, struct slice *bounds)
+/*
+ * Sorts by start. Each table adds its ranges in order, so unlike qsort() this
+ * merge sort passes over sorted stretches. `spare` holds half of the ranges.
+ */
+static void
+sort_ranges(
+    struct range_tombstone *ranges, size_t count, struct range_tombstone *spare)
 {
-	size_t count = 0;
+	size_t half = count / 2;
+	size_t right = half;
 
-	for (size_t i = 0; i < set->range_count; i++) {
-		bounds[count++] = set->ranges[i].start;
-		if (set->ranges[i].end.size > 0)
-			bounds[count++] = set->ranges[i].end;
-	}
-	qsort(bounds, count, sizeof(bounds[0]), compare_slices);
-	return count;
+	if (count < 2)
+		return;
+	sort_ranges(ranges, half, spare);
+	sort_ranges(ranges + half, count - half, spare);
+	if (slice_compare(ranges[half - 1].start, ranges[half].start) <= 0)
+		return;
+	memcpy(spare, ranges, half * sizeof(ranges[0]));
+	for (size_t left = 0, out = 0; left < half; out++)
+		if (right < count &&
+		    slice_compare(ranges[right].start, spare[left].start) < 0)
+			ranges[out] = ranges[right++];
+		else
+			ranges[out] = spare[left++];
+}
+
+/*
+ * Finds the next key at which the newest range may change: the start of `next`,
+ * which may be NULL, or the end of the newest. Returns false if there is none.
+ */
+static bool
+sweep_next_bound(const struct sweep *sweep, const struct range_tombstone *next,
+    struct slice *out)
+{
+	*out = sweep->count > 0 ? sweep->heap[0]->end : SLICE_EMPTY;
+	if (next == NULL)
+		return out->size > 0;
+	if (out->size == 0 || slice_compare(next->start, *out) < 0)
+		*out = next->start;
+	return true;
 }
 
 static void
@@ -113,33 +122,33 @@ add_piece(struct range_set *set, struct slice start, uint64_t sequence)
 void
 range_set_seal(struct range_set *set)
 {
+	size_t count = set->range_count;
+	struct range_tombstone *spare;
 	struct sweep sweep = {0};
-	struct slice *bounds;
-	size_t bound_count;
+	struct slice bound;
 	size_t started = 0;
 
 	if (!set->is_unsealed)
 		return;
-	bounds = mem_new_array(2 * set->range_count, sizeof(bounds[0]));
-	sweep.heap = mem_new_array(set->range_count, sizeof(sweep.heap[0]));
-	set->pieces = mem_resize(
-	    set->pieces, 2 * set->range_count * sizeof(set->pieces[0]));
+	spare = mem_new_array(count / 2 + 1, sizeof(spare[0]));
+	sort_ranges(set->ranges, count, spare);
+	mem_free(spare);
+	sweep.heap = mem_new_array(count, sizeof(sweep.heap[0]));
+	set->pieces =
+	    mem_resize(set->pieces, 2 * count * sizeof(set->pieces[0]));
 	set->piece_count = 0;
-	qsort(set->ranges, set->range_count, sizeof(set->ranges[0]),
-	    compare_starts);
-	bound_count = sort_bounds(set, bounds);
-	for (size_t i = 0; i < bound_count; i++) {
-		while (started < set->range_count &&
-		    slice_compare(set->ranges[started].start, bounds[i]) <= 0)
+	while (sweep_next_bound(
+	    &sweep, started < count ? &set->ranges[started] : NULL, &bound)) {
+		while (started < count &&
+		    slice_compare(set->ranges[started].start, bound) <= 0)
 			sweep_push(&sweep, &set->ranges[started++]);
 		/* One that has ended below a newer one waits for its turn. */
 		while (sweep.count > 0 && sweep.heap[0]->end.size > 0 &&
-		    slice_compare(sweep.heap[0]->end, bounds[i]) <= 0)
+		    slice_compare(sweep.heap[0]->end, bound) <= 0)
 			sweep_pop(&sweep);
-		add_piece(set, bounds[i],
-		    sweep.count == 0 ? 0 : sweep.heap[0]->sequence);
+		add_piece(
+		    set, bound, sweep.count == 0 ? 0 : sweep.heap[0]->sequence);
 	}
-	mem_free(bounds);
 	mem_free(sweep.heap);
 	set->is_unsealed = false;
 }
