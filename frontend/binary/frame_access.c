@@ -203,7 +203,9 @@ frame_access_check(struct identity *identity, struct frame_call *call)
 		return log_in(identity, request, out);
 	if (request->opcode == FRAME_OPCODE_PING)
 		return ANSWER_DONE;
-	user = identity_rights(identity, &err);
+	user = identity_ask_rights(identity, &err);
+	if (user == NULL && err.code == STATUS_COLD)
+		return ANSWER_WAITS;
 	if (user == NULL && err.code == STATUS_INVALID)
 		return refuse(request, err.text, out);
 	if (user == NULL) {

@@ -7,6 +7,8 @@
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/refusals.h"
 #include "frontend/core/session/session.h"
+#include "frontend/core/store/cold_reads.h"
+#include "frontend/core/worker/front.h"
 #include "frontend/http/http_browse.h"
 #include "frontend/http/http_call.h"
 #include "frontend/http/message/http_credentials.h"
@@ -58,6 +60,14 @@ ends_with_token(struct slice field)
 	return secret_is_token(field);
 }
 
+/* Also true while the entry is on the disk; log_in() then waits for it. */
+static bool
+may_be_user(struct identities *identities, struct slice name)
+{
+	return !identities_prefetch_user(identities, name) ||
+	    identities_has_user(identities, name);
+}
+
 bool
 http_access_names_user(const struct identity *identity, struct slice field)
 {
@@ -74,7 +84,7 @@ http_access_names_user(const struct identity *identity, struct slice field)
 	else
 		names_user = secret_is_token(given.secret) ||
 		    secret_is_token(given.name) ||
-		    identities_has_user(identity->front->identities,
+		    may_be_user(identity->front->identities,
 			given.has_name ? given.name
 				       : secret_token_user(given.secret));
 	buffer_forget(&given.memory);
@@ -99,6 +109,8 @@ log_in(struct identity *identity, struct buffer *kept, struct slice field,
 	    (!identity->front->needs_names &&
 		!http_access_names_user(identity, field)))
 		return ANSWER_DONE;
+	if (cold_reads_miss(identity->front->cold))
+		return ANSWER_WAITS;
 	if (!http_credentials_take(field, &given))
 		access = ask_for_name(problem,
 		    "use Basic authentication, or Bearer with a token");
@@ -140,8 +152,9 @@ http_access_log_in(struct identity *identity, struct buffer *credentials,
 	struct error err;
 
 	if (access == ANSWER_DONE &&
-	    (*user = identity_rights(identity, &err)) == NULL)
-		access = err.code == STATUS_INVALID
+	    (*user = identity_ask_rights(identity, &err)) == NULL)
+		access = err.code == STATUS_COLD ? ANSWER_WAITS
+		    : err.code == STATUS_INVALID
 		    ? ask_for_login(identity, http, err.text, problem)
 		    : fail(problem, &err);
 	if (access == ANSWER_DENIED)

@@ -503,6 +503,8 @@ resp_exec_reply(struct resp *resp, const struct resp_pending *pending,
 	front->is_fresh = false;
 	(void)!front_refresh(front, &err);
 	resp->is_replying = true;
+	/* These commands, such as ACL GETUSER, cannot run again. */
+	cold_reads_let_wait(front->cold, true);
 	tcp_forget_failure(resp->tcp);
 	if (result->outcome != WRITE_EVALUATED) {
 		error_set(&err, result->status, "%s", result->reason);
@@ -517,6 +519,7 @@ resp_exec_reply(struct resp *resp, const struct resp_pending *pending,
 	}
 	if (is_unreadable || tcp_met_unreadable(resp->tcp))
 		tally_unreadable_result(&front->tally, METRIC_PROTOCOL_RESP);
+	cold_reads_let_wait(front->cold, false);
 	resp->is_replying = false;
 	resp_transaction_close(transaction);
 	if (!resp->client.is_watching)

@@ -288,19 +288,20 @@ resp_parse(struct session *session, struct request *request)
 	return request->is_last;
 }
 
-/* Whether the client may do that; else the error is written. */
-static bool
-is_allowed(struct resp *resp)
+/* As resp_access_admit(). A denial also fails an open MULTI. */
+static enum answer
+check_access(struct resp *resp)
 {
 	struct resp_transaction *transaction = resp->client.transaction;
+	enum answer answer;
 
-	if ((UNLIKELY(resp->client.is_sentinel) &&
-		sentinel_gate_is_public(resp)) ||
-	    resp_access_allows(&resp->call))
-		return true;
-	if (transaction != NULL && identity_is_current(resp->call.identity))
+	if (UNLIKELY(resp->client.is_sentinel) && sentinel_gate_is_public(resp))
+		return ANSWER_DONE;
+	answer = resp_access_admit(&resp->call);
+	if (answer == ANSWER_DENIED && transaction != NULL &&
+	    identity_is_current(resp->call.identity))
 		resp_transaction_break(transaction);
-	return false;
+	return answer;
 }
 
 /* As resp_route(), if the client may do that. */
@@ -309,9 +310,10 @@ run_allowed(struct resp *resp, struct session *session, struct request *request)
 {
 	struct resp_transaction *transaction = resp->client.transaction;
 	const struct identity *identity = &session->identity;
+	enum answer access = check_access(resp);
 
-	if (!is_allowed(resp))
-		return ANSWER_DENIED;
+	if (access != ANSWER_DONE)
+		return access;
 	if (transaction == NULL)
 		resp->rights = identity->changes;
 	/* What was queued may be forbidden by now. */
@@ -360,9 +362,8 @@ run_across(struct resp *resp, struct session *session, struct request *request)
 	if (!resp_slots_matter(&resp->call) ||
 	    resp_slot_of(&resp->call) != SLOT_SEVERAL)
 		answer = run_checked(resp, session, request);
-	else if (identity_is_limited(&session->identity) && !is_allowed(resp))
-		answer = ANSWER_DENIED;
-	else
+	else if (!identity_is_limited(&session->identity) ||
+	    (answer = check_access(resp)) == ANSWER_DONE)
 		answer = resp_slots_refuse(&resp->call);
 	if (has_run(session, request, &resp->call, answer))
 		resp_stat_add_cross_slot(resp->stat, 1);

@@ -77,9 +77,10 @@ resp_can_offload(struct session *session)
 	const struct resp_command *command = resp->call.command;
 	const struct front *front = session->front;
 
-	/* The transaction route needs what writes need, such as a leader. */
+	/* The transaction route needs a leader. A read needs no space. */
 	if (command == NULL || !write_client_is_open(front->write_client) ||
-	    write_status_refuses(front->write_status, loop_now_ms(front->loop)))
+	    write_status_is_unavailable(
+		front->write_status, loop_now_ms(front->loop)))
 		return false;
 	if (resp->is_in_multi) {
 		const struct multi_facts *facts =

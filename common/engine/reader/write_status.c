@@ -89,3 +89,10 @@ write_status_refuses(struct write_status *status, uint64_t now_ms)
 	    ? find_cluster_refusal(status) != LEASE_REFUSAL_NONE
 	    : state == CONTROL_WRITES_DELETES_ONLY;
 }
+
+bool
+write_status_is_unavailable(struct write_status *status, uint64_t now_ms)
+{
+	return write_status_refuses(status, now_ms) &&
+	    !write_status_is_short(status, now_ms);
+}

@@ -33,4 +33,7 @@ uint64_t write_status_spare_bytes(struct write_status *status, uint64_t now_ms);
 /* Returns true if writes that add are refused for any reason. */
 bool write_status_refuses(struct write_status *status, uint64_t now_ms);
 
+/* Likewise for a reason other than disk space, such as a missing leader. */
+bool write_status_is_unavailable(struct write_status *status, uint64_t now_ms);
+
 #endif

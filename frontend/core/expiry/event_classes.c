@@ -68,6 +68,15 @@ event_classes_ask(struct front *front, unsigned *out, struct error *err)
 	return status;
 }
 
+bool
+event_classes_prefetch(struct front *front)
+{
+	struct error ignored;
+	unsigned classes;
+
+	return event_classes_ask(front, &classes, &ignored) != STATUS_COLD;
+}
+
 enum status
 event_classes_read(struct front *front, unsigned *out, struct error *err)
 {

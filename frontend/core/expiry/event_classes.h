@@ -57,6 +57,9 @@ void event_classes_format(unsigned classes, char out[EVENT_CLASSES_BYTES]);
 enum status event_classes_ask(
     struct front *front, unsigned *out, struct error *err) MUST_CHECK;
 
+/* Returns false if the value is not in memory: the request must wait. */
+bool event_classes_prefetch(struct front *front);
+
 /* Like event_classes_ask(), but blocks on the disk. */
 enum status event_classes_read(
     struct front *front, unsigned *out, struct error *err) MUST_CHECK;

@@ -18,6 +18,7 @@
 #include "common/os/clock.h"
 #include "common/worker/settings.h"
 #include "common/protocols/access/user_change.h"
+#include "frontend/core/store/cold_reads.h"
 #include "frontend/core/worker/front.h"
 #include "common/engine/reader/key_reader.h"
 #include "frontend/core/session/session.h"
@@ -169,9 +170,12 @@ refresh(struct front *front, struct error *err)
 	return STATUS_OK;
 }
 
-enum status
-identities_find_any(
-    struct identities *identities, bool *has_one, struct error *err)
+/*
+ * The ask_ functions fail with STATUS_COLD if the data is not in memory, unless
+ * their caller has allowed the reader to block.
+ */
+static enum status
+ask_for_any(struct identities *identities, bool *has_one, struct error *err)
 {
 	static const struct view_scan_limits limits = {.entries_max = 1,
 	    .bytes_max = 1,
@@ -180,7 +184,6 @@ identities_find_any(
 	struct key_range range = {
 	    slice_of_string(USER_KEY_PREFIX), slice_of_string(USER_KEYS_END)};
 	struct view_reader *reader = identities->front->reader;
-	struct table_misses *misses = view_reader_defer(reader, NULL);
 	struct view_scan_page page = {.is_end = true};
 	struct view_scan *scan = NULL;
 	enum status status = view_reader_refresh(reader, err);
@@ -188,11 +191,26 @@ identities_find_any(
 	if (status == STATUS_OK)
 		status = key_reader_scan(
 		    &identities->reader, SYSTEM_DATABASE, &range, &scan, err);
-	(void)view_reader_defer(reader, misses);
 	if (status == STATUS_OK && scan != NULL)
 		status = view_scan_read(scan, &limits, &page, err);
 	*has_one = page.count > 0 || !page.is_end;
 	view_scan_close(scan);
+	if (page.count == 0 && !page.is_end &&
+	    view_reader_misses(reader) != NULL &&
+	    cold_reads_miss(identities->front->cold))
+		return error_set(err, STATUS_COLD, "no user is in memory");
+	return status;
+}
+
+enum status
+identities_find_any(
+    struct identities *identities, bool *has_one, struct error *err)
+{
+	struct view_reader *reader = identities->front->reader;
+	struct table_misses *misses = view_reader_defer(reader, NULL);
+	enum status status = ask_for_any(identities, has_one, err);
+
+	(void)view_reader_defer(reader, misses);
 	return status;
 }
 
@@ -215,11 +233,23 @@ retry_soon(struct identities *identities)
 		loop_timer_start(identities->retry_timer, RETRY_MS);
 }
 
+static enum status
+ask_for_entry(struct identities *identities, struct slice name,
+    struct entry *out, bool *found, struct error *err)
+{
+	char memory[USER_KEY_BYTES_MAX];
+
+	*found = false;
+	if (!user_is_name(name))
+		return STATUS_OK;
+	return key_reader_ask(&identities->reader, SYSTEM_DATABASE,
+	    user_key(name, memory), out, found, err);
+}
+
 bool
 identities_has_user(struct identities *identities, struct slice name)
 {
 	struct view_reader *reader = identities->front->reader;
-	char memory[USER_KEY_BYTES_MAX];
 	struct table_misses *misses;
 	struct error ignored;
 	struct entry entry;
@@ -229,12 +259,23 @@ identities_has_user(struct identities *identities, struct slice name)
 		return false;
 	misses = view_reader_defer(reader, NULL);
 	if (front_refresh(identities->front, &ignored) != STATUS_OK ||
-	    key_reader_get(&identities->reader, SYSTEM_DATABASE,
-		user_key(name, memory), &entry, &has_user,
-		&ignored) != STATUS_OK)
+	    ask_for_entry(identities, name, &entry, &has_user, &ignored) !=
+		STATUS_OK)
 		has_user = true;
 	(void)view_reader_defer(reader, misses);
 	return has_user;
+}
+
+bool
+identities_prefetch_user(struct identities *identities, struct slice name)
+{
+	struct error ignored;
+	struct entry entry;
+	bool found;
+
+	return front_refresh(identities->front, &ignored) != STATUS_OK ||
+	    ask_for_entry(identities, name, &entry, &found, &ignored) !=
+	    STATUS_COLD;
 }
 
 bool
@@ -274,23 +315,20 @@ holds_logins(const struct front *front, struct slice name)
  * `last` is the result of the previous lookup, or NULL.
  */
 static struct known_user *
-find_user(struct identities *identities, struct known_user *last,
+ask_for_user(struct identities *identities, struct known_user *last,
     struct slice name, struct error *err)
 {
 	struct known_user **recent =
 	    &identities->recent[hash64(name) % IDENTITY_KNOWN_MAX];
-	char memory[USER_KEY_BYTES_MAX];
 	struct known_user *known = last != NULL ? last : *recent;
 	struct error damage;
 	struct entry entry;
 	uint64_t sequence;
-	bool is_there = false;
+	bool is_there;
 
-	if (refresh(identities->front, err) != STATUS_OK)
-		return NULL;
-	if (user_is_name(name) &&
-	    key_reader_get(&identities->reader, SYSTEM_DATABASE,
-		user_key(name, memory), &entry, &is_there, err) != STATUS_OK)
+	if (refresh(identities->front, err) != STATUS_OK ||
+	    ask_for_entry(identities, name, &entry, &is_there, err) !=
+		STATUS_OK)
 		return NULL;
 	sequence = is_there ? entry.sequence : 0;
 	if (known == NULL || known->sequence != sequence ||
@@ -311,6 +349,18 @@ find_user(struct identities *identities, struct known_user *last,
 		}
 	}
 	known->owners++;
+	return known;
+}
+
+/* Like ask_for_user(), but blocks on the disk. */
+static struct known_user *
+find_user(struct identities *identities, struct slice name, struct error *err)
+{
+	struct view_reader *reader = identities->front->reader;
+	struct table_misses *misses = view_reader_defer(reader, NULL);
+	struct known_user *known = ask_for_user(identities, NULL, name, err);
+
+	(void)view_reader_defer(reader, misses);
 	return known;
 }
 
@@ -385,8 +435,16 @@ forget(struct identity *identity)
 static const struct user *
 refuse(const struct identity *identity, struct error *err)
 {
+	struct identities *identities = identity->front->identities;
+	bool has_users = true;
+	enum status status = refresh(identity->front, err);
+
+	if (status == STATUS_OK)
+		status = ask_for_any(identities, &has_users, err);
+	if (status == STATUS_COLD)
+		return NULL;
 	(void)error_set(err, STATUS_INVALID, "log in first%s",
-	    identities_has_users(identity->front->identities)
+	    status != STATUS_OK || has_users
 		? ""
 		: "; no user exists yet: create one with 'kvctl user add' on "
 		  "the node's host");
@@ -398,7 +456,7 @@ static const struct user *
 rights_by_name(struct identity *identity, struct error *err)
 {
 	struct identities *identities = identity->front->identities;
-	struct known_user *now = find_user(identities, identity->user,
+	struct known_user *now = ask_for_user(identities, identity->user,
 	    slice_of_string(identity->user->name), err);
 
 	if (now == NULL) {
@@ -424,7 +482,7 @@ find_unnamed(struct identity *identity, struct error *err)
 
 	stream_certified_name(identity->session->stream, name, sizeof(name));
 	identity->is_certified = name[0] != '\0';
-	return find_user(identity->front->identities, NULL,
+	return ask_for_user(identity->front->identities, NULL,
 	    slice_of_string(identity->is_certified ? name : "default"), err);
 }
 
@@ -447,14 +505,13 @@ rights_of_unnamed(struct identity *identity, struct error *err)
 	return refuse(identity, err);
 }
 
-const struct user *
-identity_rights(struct identity *identity, struct error *err)
+/* For a limited client. */
+static const struct user *
+ask_for_rights(struct identity *identity, struct error *err)
 {
 	struct front *front = identity->front;
 	uint64_t sequence;
 
-	if (!identity_is_limited(identity))
-		return front->identities->everything;
 	if (identity->is_expelled)
 		return refuse(identity, err);
 	if (refresh(front, err) != STATUS_OK)
@@ -467,6 +524,29 @@ identity_rights(struct identity *identity, struct error *err)
 	identity->sequence = sequence;
 	return identity->user != NULL ? rights_by_name(identity, err)
 				      : rights_of_unnamed(identity, err);
+}
+
+const struct user *
+identity_ask_rights(struct identity *identity, struct error *err)
+{
+	return identity_is_limited(identity)
+	    ? ask_for_rights(identity, err)
+	    : identity->front->identities->everything;
+}
+
+const struct user *
+identity_rights(struct identity *identity, struct error *err)
+{
+	const struct user *user = identity_ask_rights(identity, err);
+	struct view_reader *reader = identity->front->reader;
+	struct table_misses *misses;
+
+	if (LIKELY(user != NULL) || err->code != STATUS_COLD)
+		return user;
+	misses = view_reader_defer(reader, NULL);
+	user = ask_for_rights(identity, err);
+	(void)view_reader_defer(reader, misses);
+	return user;
 }
 
 bool
@@ -484,7 +564,7 @@ identity_has_default_password(const struct identity *identity)
 	struct identities *identities = identity->front->identities;
 	struct error err;
 	struct known_user *known =
-	    find_user(identities, NULL, slice_of_string("default"), &err);
+	    find_user(identities, slice_of_string("default"), &err);
 	bool has_one = known != NULL &&
 	    (known->user != NULL ? !known->user->needs_no_password
 				 : identity->front->needs_names);
@@ -570,7 +650,7 @@ restore_login(struct identity *identity, const struct known_user *passed,
     struct slice secret)
 {
 	struct error ignored;
-	struct known_user *known = find_user(identity->front->identities, NULL,
+	struct known_user *known = find_user(identity->front->identities,
 	    slice_of_string(passed->name), &ignored);
 
 	/* The store is not readable now. Keep the name for the next lookup. */
@@ -759,9 +839,10 @@ try_login(struct identity *identity, struct slice name, struct slice secret,
 	/* The change may have been stored since this turn of the loop began. */
 	if (identities->has_configured_password)
 		identity->front->is_fresh = false;
-	known = find_user(identities, NULL, name, err);
+	known = ask_for_user(identities, NULL, name, err);
 	if (known == NULL)
-		return IDENTITY_FAILED;
+		return err->code == STATUS_COLD ? IDENTITY_WAITS
+						: IDENTITY_FAILED;
 	if (is_held) {
 		retry_soon(identities);
 		verdict = IDENTITY_WAITS;

@@ -89,6 +89,9 @@ enum status identities_find_any(
  */
 bool identities_has_user(struct identities *identities, struct slice name);
 
+/* Returns false if the user's entry is not in memory: the request must wait. */
+bool identities_prefetch_user(struct identities *identities, struct slice name);
+
 /* Refuses the pending password checks at shutdown. Accepts NULL. */
 void identities_refuse(struct identities *identities);
 
@@ -115,6 +118,13 @@ bool identity_is_anonymous(struct identity *identity);
  */
 const struct user *
 identity_rights(struct identity *identity, struct error *err);
+
+/*
+ * Like identity_rights(), but never blocks on the disk. After STATUS_COLD the
+ * request must wait (cold_reads.h). Each request calls this one first.
+ */
+const struct user *
+identity_ask_rights(struct identity *identity, struct error *err);
 
 /*
  * Returns true if the user "default" has a password; false on lookup failure.

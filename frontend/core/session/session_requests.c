@@ -79,10 +79,16 @@ static bool
 is_unauthenticated(struct session *session)
 {
 	const struct session_protocol *protocol = session->protocol;
+	struct identity *identity = &session->identity;
 	struct error err;
 
-	return (protocol == NULL || protocol->logs_in_once) &&
-	    identity_rights(&session->identity, &err) == NULL;
+	if (protocol != NULL && !protocol->logs_in_once)
+		return false;
+	/* A login counts until the entry of its user has been read. */
+	if (identity->user != NULL)
+		return identity_ask_rights(identity, &err) == NULL &&
+		    err.code != STATUS_COLD;
+	return identity_rights(identity, &err) == NULL;
 }
 
 /* Sends the reason and closes the connection. Always returns false. */
@@ -217,8 +223,9 @@ deny(struct session *session, struct request *request)
 
 /*
  * Makes the request wait for the disk in `state`. If it has waited repeatedly,
- * because each page leads to another or they keep being evicted, it runs with
- * blocking reads instead: in another worker if it can.
+ * because each page leads to another or they keep being evicted, it runs in
+ * another worker. A read that cannot do so waits for ever larger windows of the
+ * table. Blocking reads are the last resort.
  */
 static bool
 wait_for_disk(
@@ -235,6 +242,9 @@ wait_for_disk(
 	    session->protocol->can_offload != NULL &&
 	    session->protocol->can_offload(session))
 		request->class = REQUEST_WRITE;
+	if (request->class != REQUEST_WRITE &&
+	    cold_reads_await_window(cold, &session->cold))
+		return session_hold(session, state);
 	cold_reads_let_wait(cold, true);
 	goes_on = request->class == REQUEST_WRITE ? run_write(session, request)
 						  : run_read(session, request);

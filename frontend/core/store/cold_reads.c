@@ -1,5 +1,6 @@
 #include "frontend/core/store/cold_reads.h"
 
+#include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/engine/command/bit_field.h"
 #include "common/executor/executor.h"
@@ -9,6 +10,8 @@
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/types/chunked_string.h"
 #include "common/engine/reader/key_reader.h"
+
+#define WINDOW_BYTES_MIN (64U << 10U)
 
 /* One batch of disk reads, and the requests that wait for it. */
 struct group {
@@ -129,8 +132,10 @@ group_done(struct executor_job *job)
 		 * After a read error, retry with a blocking lookup, which
 		 * reports it.
 		 */
-		if (group->status != STATUS_OK)
+		if (group->status != STATUS_OK) {
 			wait->count = COLD_WAITS_MAX;
+			wait->window_count = COLD_WINDOWS_MAX;
+		}
 		wait->on_read(wait);
 	}
 	group_free(group);
@@ -195,24 +200,42 @@ cold_reads_pass(struct cold_reads *cold)
 	cold->misses.has_moved = false;
 }
 
-bool
-cold_reads_await(
-    struct cold_reads *cold, struct cold_wait *wait, uint64_t place)
+static void
+join_next_group(struct cold_reads *cold, struct cold_wait *wait)
 {
-	if (wait->place != place || cold->misses.has_moved)
-		wait->count = 0;
-	wait->place = place;
-	cold->asks_left = cold->tries_left = COLD_ASKS;
-	cold_reads_pass(cold);
-	if (wait->count >= COLD_WAITS_MAX)
-		return false;
-	wait->count++;
 	if (cold->next == NULL)
 		cold->next = group_create(cold);
 	/* The request may still be in another group's list. */
 	cold_reads_release(wait);
 	LIST_INSERT_HEAD(&cold->next->waits, wait, link);
 	loop_defer(cold->loop, &cold->task);
+}
+
+bool
+cold_reads_await(
+    struct cold_reads *cold, struct cold_wait *wait, uint64_t place)
+{
+	if (wait->place != place || cold->misses.has_moved)
+		wait->count = wait->window_count = 0;
+	wait->place = place;
+	cold->asks_left = cold->tries_left = COLD_ASKS;
+	cold_reads_pass(cold);
+	if (wait->count >= COLD_WAITS_MAX)
+		return false;
+	wait->count++;
+	join_next_group(cold, wait);
+	return true;
+}
+
+bool
+cold_reads_await_window(struct cold_reads *cold, struct cold_wait *wait)
+{
+	if (wait->window_count >= COLD_WINDOWS_MAX)
+		return false;
+	table_misses_widen(&cold->misses,
+	    u64_min((uint64_t)WINDOW_BYTES_MIN << wait->window_count++,
+		COLD_WINDOW_BYTES_MAX));
+	join_next_group(cold, wait);
 	return true;
 }
 

@@ -27,6 +27,9 @@
 #define COLD_THREADS 32u
 /* After this many waits without progress, a request's lookups may block. */
 #define COLD_WAITS_MAX 16u
+/* cold_reads_await_window() allows so many more, and reads up to so much. */
+#define COLD_WINDOWS_MAX 32U
+#define COLD_WINDOW_BYTES_MAX (4U << 20U)
 
 /*
  * Without a recent miss, only one in COLD_ASK_EVERY writes has its old values
@@ -45,6 +48,7 @@ struct cold_wait {
 	LIST_ENTRY(cold_wait) link; /* in its group's list */
 	uint64_t place; /* the request's offset in the input stream */
 	unsigned count; /* its waits without progress */
+	unsigned window_count; /* its further waits, for windows */
 };
 
 /* Whether it waits for the disk now. */
@@ -74,6 +78,13 @@ bool cold_reads_miss(const struct cold_reads *cold);
  */
 bool cold_reads_await(
     struct cold_reads *cold, struct cold_wait *wait, uint64_t place);
+
+/*
+ * After cold_reads_await() has returned false, lets the request wait for a
+ * window around the missing page, which doubles each time. The parts of a large
+ * value are adjacent, so few windows cover it. Returns false at the limit.
+ */
+bool cold_reads_await_window(struct cold_reads *cold, struct cold_wait *wait);
 
 /* Returns true if pages are being read. *progress changes when some are. */
 bool cold_reads_are_pending(const struct cold_reads *cold, uint64_t *progress);

@@ -320,6 +320,10 @@ resp_run_config_get(struct resp_call *call)
 	struct slice name;
 	size_t count = 0;
 
+	if (is_wanted(call, EVENT_CLASSES_KEY, &name) &&
+	    resp_may_wait(resp_of(call)) &&
+	    !event_classes_prefetch(resp_server_of(call)->tcp->front))
+		return ANSWER_WAITS;
 	for (size_t i = 0; i < PARAMETERS; i++) {
 		if (!is_wanted(call, parameters[i].name, &name))
 			continue;

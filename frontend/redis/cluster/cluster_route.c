@@ -47,7 +47,7 @@ is_allowed(struct resp *resp)
 
 	if (!identity_is_limited(identity))
 		return true;
-	user = identity_rights(identity, &err);
+	user = identity_ask_rights(identity, &err);
 	return user != NULL &&
 	    resp_access_check(&resp->call, user, &object) == ACCESS_GRANTED;
 }

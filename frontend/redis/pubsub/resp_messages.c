@@ -8,6 +8,7 @@
 #include "common/os/clock.h"
 #include "common/protocols/access/command_set.h"
 #include "frontend/core/eviction/evictor.h"
+#include "frontend/core/expiry/event_classes.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/messaging/messages.h"
 #include "frontend/core/session/reservations.h"
@@ -505,6 +506,8 @@ resp_messages_subscribe(struct resp *resp, struct request *request)
 	    !notifier_may_match(
 		kind_of(call), &call->arguments[1], call->count - 1))
 		return resp_call_run(call);
+	if (!event_classes_prefetch(resp->tcp->front))
+		return ANSWER_WAITS;
 	/* PSUBSCRIBE * needs no majority while it can only get messages. */
 	request->needs_no_majority =
 	    !notifier_is_enabled(resp->tcp->resp->notifier);

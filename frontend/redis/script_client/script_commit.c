@@ -251,8 +251,7 @@ would_write_wait(const struct front *front)
 
 	/* A short disk refuses at once; a missing leader makes writes wait. */
 	return reads_is_isolated(front->reads) ||
-	    (write_status_refuses(front->write_status, now_ms) &&
-		!write_status_is_short(front->write_status, now_ms));
+	    write_status_is_unavailable(front->write_status, now_ms);
 }
 
 void

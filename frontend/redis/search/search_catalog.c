@@ -1,6 +1,7 @@
 #include "frontend/redis/search/search_catalog.h"
 
 #include "common/engine/command/key_space.h"
+#include "common/engine/lsm/table/table_misses.h"
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/lsm/view/view_scan.h"
 #include "common/engine/shard/slot_table.h"
@@ -48,8 +49,9 @@ search_catalog_find(struct search_catalog *catalog, enum catalog_kind kind,
 	if (name.size > SEARCH_NAME_BYTES_MAX)
 		return STATUS_OK;
 	out->key = make_key(catalog, kind, name);
-	if (key_reader_get(catalog->reader, SYSTEM_DATABASE, out->key, &entry,
-		&found, err) != STATUS_OK)
+	if ((catalog->never_blocks ? key_reader_ask : key_reader_get)(
+		catalog->reader, SYSTEM_DATABASE, out->key, &entry, &found,
+		err) != STATUS_OK)
 		return err->code;
 	if (found) {
 		out->value = arena_dup(&catalog->memory, entry.value);
@@ -95,7 +97,7 @@ scan_prefix(struct search_catalog *catalog, struct slice prefix,
 {
 	const struct tcp_store store = tcp_reader_store(catalog->reader);
 	struct view_reader *view = catalog->reader->view;
-	struct table_misses *misses = view_reader_defer(view, NULL);
+	struct table_misses *misses = view_reader_misses(view);
 	struct tcp_range range = {.database = SYSTEM_DATABASE,
 	    .start = prefix,
 	    .keys_only = listing->keys_only,
@@ -108,6 +110,8 @@ scan_prefix(struct search_catalog *catalog, struct slice prefix,
 
 	buffer_append_prefix_end(&end, prefix);
 	range.end = buffer_slice(&end);
+	if (!catalog->never_blocks)
+		(void)view_reader_defer(view, NULL);
 	while (status == STATUS_OK && !is_end) {
 		struct buffer resume = {0};
 
@@ -116,6 +120,10 @@ scan_prefix(struct search_catalog *catalog, struct slice prefix,
 		range.start =
 		    arena_dup(&catalog->memory, buffer_slice(&resume));
 		buffer_deinit(&resume);
+		if (status == STATUS_OK && !is_end && catalog->never_blocks &&
+		    misses != NULL && misses->is_new)
+			status = error_set(
+			    err, STATUS_COLD, "the catalog is not in memory");
 	}
 	buffer_deinit(&end);
 	(void)view_reader_defer(view, misses);

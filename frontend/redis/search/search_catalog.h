@@ -2,8 +2,8 @@
  * search_catalog - reads indexes and aliases from the store, and checks who may
  * use them. It knows no protocol.
  *
- * The caller refreshes the reader. A read may block on the disk, as that of a
- * user does.
+ * The caller refreshes the reader. A read may block on the disk, unless the
+ * caller sets `never_blocks`. It then fails with STATUS_COLD.
  *
  * Ownership  Results live in the catalog's arena, until
  * search_catalog_deinit(). Threads    All on the loop's thread.
@@ -18,10 +18,11 @@
 struct key_reader;
 struct user;
 
-/* The caller sets the first two fields, and zeroes the rest. */
+/* The caller sets the fields before `memory`, and zeroes that. */
 struct search_catalog {
 	struct key_reader *reader;
 	uint8_t database;
+	bool never_blocks;
 	struct arena memory;
 };
 

@@ -157,6 +157,20 @@ write_result(struct resp *resp)
 	return search_query_is_repeatable(resp) ? ANSWER_REPLIED : ANSWER_DONE;
 }
 
+/* Returns false if the index or its alias is not in memory. */
+static bool
+prefetch_index(struct search_catalog *catalog, struct slice name)
+{
+	struct catalog_entry index;
+	struct error ignored;
+	enum status status;
+
+	catalog->never_blocks = true;
+	status = search_catalog_resolve(catalog, name, &index, &ignored);
+	catalog->never_blocks = false;
+	return status != STATUS_COLD;
+}
+
 static enum answer
 run_query(struct resp_call *call, enum search_verb verb, uint32_t position)
 {
@@ -164,13 +178,15 @@ run_query(struct resp_call *call, enum search_verb verb, uint32_t position)
 	struct search_catalog catalog = {
 	    .reader = &resp->tcp->reader, .database = call->database};
 	struct search_request request = make_request(call, verb, position);
-	enum answer answer;
+	enum answer answer = ANSWER_WAITS;
 
 	if (!must_send(resp, &request.waited_ms))
 		return write_result(resp);
-	answer = resolve_index(call, &catalog, &request);
-	if (answer == ANSWER_WAITS)
-		send_requests(resp, &request, 1);
+	if (prefetch_index(&catalog, request.index)) {
+		answer = resolve_index(call, &catalog, &request);
+		if (answer == ANSWER_WAITS)
+			send_requests(resp, &request, 1);
+	}
 	search_catalog_deinit(&catalog);
 	return answer;
 }
@@ -288,18 +304,22 @@ resp_run_ft_list(struct resp_call *call)
 	struct error err;
 	struct index_names names = {
 	    .catalog = {.reader = &resp_of(call)->tcp->reader,
-		.database = call->database},
+		.database = call->database,
+		.never_blocks = true},
 	    .user = identity_rights(call->identity, &err)};
+	enum answer answer = ANSWER_REPLIED;
 
 	if (names.user != NULL &&
 	    search_catalog_list(&names.catalog, CATALOG_INDEX, add_name, &names,
 		&err) == STATUS_OK) {
 		resp_write_set(call->out, resp_protocol(call), names.count);
 		buffer_append_slice(call->out, buffer_slice(&names.items));
+	} else if (err.code == STATUS_COLD) {
+		answer = ANSWER_WAITS;
 	} else {
 		resp_read_fail(&err, call->out);
 	}
 	buffer_deinit(&names.items);
 	search_catalog_deinit(&names.catalog);
-	return ANSWER_REPLIED;
+	return answer;
 }

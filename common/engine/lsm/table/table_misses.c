@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/os/bus_guard.h"
 #include "common/os/file.h"
@@ -77,13 +78,31 @@ table_misses_add(struct table_misses *misses, struct table_file *file,
 	*miss = (struct table_miss){
 	    .file = file, .offset = offset, .size_bytes = size_bytes};
 	STAILQ_INSERT_TAIL(&misses->list, miss, link);
+	if (!misses->is_new)
+		misses->first_new = miss;
 	misses->is_new = true;
 	misses->skip_prefetch_count = WARY_COUNT;
 }
 
 void
+table_misses_widen(struct table_misses *misses, uint64_t window_bytes)
+{
+	struct table_miss *miss = misses->first_new;
+	uint64_t end;
+
+	if (miss == NULL)
+		return;
+	end = miss->offset + miss->size_bytes;
+	miss->offset -= miss->offset % window_bytes;
+	end = u64_max(
+	    end, u64_min(miss->offset + window_bytes, miss->file->map_size));
+	miss->size_bytes = end - miss->offset;
+}
+
+void
 table_misses_move(struct table_misses *misses, struct table_misses *into)
 {
+	misses->first_new = NULL;
 	STAILQ_CONCAT(&into->list, &misses->list);
 }
 

@@ -51,6 +51,7 @@ struct table_miss {
 struct table_misses {
 	STAILQ_HEAD(, table_miss) list;
 	bool is_new; /* set with each miss; its user resets it */
+	struct table_miss *first_new; /* the one that has set it, or NULL */
 	/* Set likewise by a scan that has gone on before it came to them. */
 	bool has_moved;
 	/* Set likewise by a miss in an index: the entry may be cold as well. */
@@ -64,6 +65,9 @@ void table_misses_deinit(struct table_misses *misses);
 
 void table_misses_add(struct table_misses *misses, struct table_file *file,
     uint64_t offset, uint64_t size_bytes);
+
+/* Extends the first of the latest misses to the aligned window around it. */
+void table_misses_widen(struct table_misses *misses, uint64_t window_bytes);
 
 /* Moves all misses to the end of `into`. */
 void table_misses_move(struct table_misses *misses, struct table_misses *into);

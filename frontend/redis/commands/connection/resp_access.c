@@ -282,23 +282,23 @@ refuse(struct resp_call *call, const struct user *user, enum access access)
 		    access == ACCESS_NO_CHANNEL ? "channels" : "keys");
 }
 
-bool
-resp_access_allows(struct resp_call *call)
+/* Without a user, `err` says why. */
+static bool
+allows_user(
+    struct resp_call *call, const struct user *user, const struct error *err)
 {
 	const struct resp_command *command = call->command;
-	struct error err;
-	const struct user *user = identity_rights(call->identity, &err);
 	struct slice object;
 	enum access access;
 
 	if (user == NULL) {
 		if ((command->flags & CMD_NO_AUTH) != 0)
 			return true;
-		if (err.code == STATUS_INVALID)
+		if (err->code == STATUS_INVALID)
 			resp_write_error(
 			    call->out, "NOAUTH Authentication required.");
 		else
-			resp_read_fail(&err, call->out);
+			resp_read_fail(err, call->out);
 		return false;
 	}
 	access = resp_access_check(call, user, &object);
@@ -310,4 +310,23 @@ resp_access_allows(struct resp_call *call)
 	    object, slice_of_string(identity_name(call->identity)));
 	refuse(call, user, access);
 	return false;
+}
+
+bool
+resp_access_allows(struct resp_call *call)
+{
+	struct error err;
+
+	return allows_user(call, identity_rights(call->identity, &err), &err);
+}
+
+enum answer
+resp_access_admit(struct resp_call *call)
+{
+	struct error err;
+	const struct user *user = identity_ask_rights(call->identity, &err);
+
+	if (user == NULL && err.code == STATUS_COLD)
+		return ANSWER_WAITS;
+	return allows_user(call, user, &err) ? ANSWER_DONE : ANSWER_DENIED;
 }

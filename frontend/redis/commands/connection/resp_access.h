@@ -27,6 +27,9 @@ enum access resp_access_check(const struct resp_call *call,
 /* Checks the call for its own client. Returns false after writing the error. */
 bool resp_access_allows(struct resp_call *call);
 
+/* Likewise for a new request: DONE, DENIED, or WAITS while the user is cold. */
+enum answer resp_access_admit(struct resp_call *call);
+
 /* Returns true if the user may subscribe to the channel or pattern. */
 bool resp_access_may_subscribe(
     const struct user *user, struct slice name, bool is_pattern);

@@ -51,6 +51,22 @@ resp_log_in(struct resp_call *call, struct slice name, struct slice secret)
 	return ANSWER_DENIED;
 }
 
+static bool
+prefetch_user(const struct resp_call *call, struct slice name)
+{
+	return identities_prefetch_user(
+	    call->identity->front->identities, name);
+}
+
+/* Prefetches the users that a secret without a name may belong to. */
+static bool
+has_users_of_secret(const struct resp_call *call, struct slice secret)
+{
+	return prefetch_user(call, slice_of_string("default")) &&
+	    (!secret_is_token(secret) ||
+		prefetch_user(call, secret_token_user(secret)));
+}
+
 /*
  * A token names its user. Some clients ignore the error that no password is
  * configured, and would continue with all rights.
@@ -72,6 +88,8 @@ resp_run_auth(struct resp_call *call)
 
 	if (call->count > 3)
 		return resp_refuse(call, RESP_ERROR_SYNTAX);
+	if (call->count == 2 && !has_users_of_secret(call, call->arguments[1]))
+		return ANSWER_WAITS;
 	if (call->count == 3)
 		name = call->arguments[1];
 	else if (is_login_by_token(call, call->arguments[1]))
@@ -263,6 +281,8 @@ resp_run_acl_getuser(struct resp_call *call)
 	struct user *user;
 	uint64_t sequence;
 
+	if (!prefetch_user(call, call->arguments[2]))
+		return ANSWER_WAITS;
 	if (!read_user(call, call->arguments[2], &user, &sequence))
 		return ANSWER_REPLIED;
 	if (user == NULL)
@@ -353,7 +373,8 @@ resp_run_acl_setuser(struct resp_call *call)
 	 */
 	if (call->batch == NULL)
 		return ANSWER_WRITES;
-	if (identities_await_first(call->identity->front->identities))
+	if (!prefetch_user(call, name) ||
+	    identities_await_first(call->identity->front->identities))
 		return ANSWER_WAITS;
 	if (!user_is_name(name))
 		return resp_refuse(call,
@@ -509,6 +530,8 @@ resp_run_acl_dryrun(struct resp_call *call)
 	struct user *user;
 	uint64_t sequence;
 
+	if (!prefetch_user(call, name))
+		return ANSWER_WAITS;
 	if (!read_user(call, name, &user, &sequence))
 		return ANSWER_REPLIED;
 	if (user == NULL)
