@@ -46,6 +46,7 @@ $(call library,kvctl,\
     backup/shards/common_moment.c backup/shards/remote_store.c \
     backup/shards/set_create.c backup/shards/set_prune.c \
     cli/advice.c cli/amount_text.c cli/arguments.c cli/connections_text.c \
+    cli/descendants.c \
     cli/kvctl.c cli/output.c cli/privacy.c cli/progress.c cli/secret_file.c \
     cli/shell_word.c cli/switch_answer.c cli/temporary_file.c \
     cli/time_text.c cli/verbs.c \
@@ -61,7 +62,7 @@ $(call library,kvctl,\
     data/delete_verb.c data/document_verbs.c data/merged_scan.c \
     data/search_verbs.c data/watch_command.c data/watch_verb.c \
     db/cluster_log.c db/db_verbs.c db/dump_verb.c db/unfinished_import.c \
-    lock/command_guard.c lock/contender.c lock/descendants.c lock/lease.c \
+    lock/command_guard.c lock/contender.c lock/lease.c \
     lock/lock_queue.c lock/lock_verb.c lock/lock_waiter.c \
     migrate/digest/document_digest.c migrate/digest/value_digest.c \
     migrate/export/export_json.c migrate/export/export_libraries.c \

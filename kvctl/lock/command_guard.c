@@ -20,7 +20,7 @@
 #include "common/client/moment.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/cli/privacy.h"
-#include "kvctl/lock/descendants.h"
+#include "kvctl/cli/descendants.h"
 
 static const int forwarded[] = {
     SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2};

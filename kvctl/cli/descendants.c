@@ -1,4 +1,4 @@
-#include "kvctl/lock/descendants.h"
+#include "kvctl/cli/descendants.h"
 
 #include <dirent.h>
 #include <signal.h>

@@ -1,12 +1,12 @@
 /*
  * descendants - signals the processes that this one has started, directly or
- * not. The caller is a subreaper, so that it also keeps the orphans among them.
+ * not. Orphans are included only if the caller is a subreaper.
  *
  * Limits  Without /proc nothing is signalled. Nor is a process of another
  *         user, unless the caller is privileged.
  */
-#ifndef KVCTL_LOCK_DESCENDANTS_H
-#define KVCTL_LOCK_DESCENDANTS_H
+#ifndef KVCTL_CLI_DESCENDANTS_H
+#define KVCTL_CLI_DESCENDANTS_H
 
 /* Signals parents before their children. */
 void descendants_signal(int number);
