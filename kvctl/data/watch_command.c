@@ -1,6 +1,7 @@
 #include "kvctl/data/watch_command.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,7 @@
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/cli/output.h"
 #include "kvctl/cli/privacy.h"
+#include "kvctl/cli/descendants.h"
 #include "common/protocols/binary/frame_event.h"
 #include "common/protocols/binary/frame_format.h"
 
@@ -84,9 +86,9 @@ open_value(struct slice value)
 	return fd;
 }
 
-/* Its exit status, as waitpid() has it; -1 and errno: it did not run. */
+/* Returns 0 or an errno. The command starts with the signal mask `mask`. */
 static int
-run(const char *command, struct slice value)
+spawn_command(const char *command, int input, const sigset_t *mask, pid_t *pid)
 {
 	static char shell[] = "sh";
 	static char runs[] = "-c";
@@ -94,26 +96,82 @@ run(const char *command, struct slice value)
 	char *const words[] = {
 	    shell, runs, ends, (char *)(uintptr_t)command, NULL};
 	posix_spawn_file_actions_t actions;
+	posix_spawnattr_t attributes;
+	int error;
+
+	posix_spawn_file_actions_init(&actions);
+	posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
+	posix_spawnattr_init(&attributes);
+	posix_spawnattr_setsigmask(&attributes, mask);
+	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
+	privacy_set_umask(false);
+	error =
+	    posix_spawn(pid, "/bin/sh", &actions, &attributes, words, environ);
+	privacy_set_umask(true);
+	posix_spawnattr_destroy(&attributes);
+	posix_spawn_file_actions_destroy(&actions);
+	return error;
+}
+
+/* Gets SIGCHLD, and the signals that would end kvctl. */
+static void
+select_signals(sigset_t *out)
+{
+	static const int ending[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+	struct sigaction action;
+
+	/* If the caller ignores SIGCHLD, none would be sent. */
+	(void)signal(SIGCHLD, SIG_DFL);
+	sigemptyset(out);
+	sigaddset(out, SIGCHLD);
+	for (size_t i = 0; i < sizeof(ending) / sizeof(ending[0]); i++)
+		if (sigaction(ending[i], NULL, &action) == 0 &&
+		    action.sa_handler != SIG_IGN)
+			sigaddset(out, ending[i]);
+}
+
+/* Passes on the blocked `signals`, and leaves them pending for kvctl. */
+static int
+wait_for_command(pid_t pid, const sigset_t *signals)
+{
+	int interrupt = 0;
+	int status = -1;
+	siginfo_t info;
+
+	while (waitpid(pid, &status, WNOHANG) == 0) {
+		if (sigwaitinfo(signals, &info) < 0 || info.si_signo == SIGCHLD)
+			continue;
+		interrupt = info.si_signo;
+		/* Ctrl-C has already reached the command. */
+		if (info.si_code != SI_KERNEL || interrupt == SIGHUP)
+			descendants_signal(interrupt);
+	}
+	if (interrupt != 0)
+		raise(interrupt);
+	return status;
+}
+
+/* Its exit status, as waitpid() has it; -1 and errno: it did not run. */
+static int
+run(const char *command, struct slice value)
+{
 	int fd = open_value(value);
 	int status = -1;
+	sigset_t signals;
+	sigset_t mask;
 	int error;
 	pid_t pid;
 
 	if (fd < 0)
 		return -1;
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, fd, STDIN_FILENO);
-	privacy_set_umask(false);
-	error = posix_spawn(&pid, "/bin/sh", &actions, NULL, words, environ);
-	privacy_set_umask(true);
-	posix_spawn_file_actions_destroy(&actions);
+	select_signals(&signals);
+	sigprocmask(SIG_BLOCK, &signals, &mask);
+	error = spawn_command(command, fd, &mask, &pid);
 	close(fd);
-	if (error != 0) {
-		errno = error;
-		return -1;
-	}
-	while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-		continue;
+	if (error == 0)
+		status = wait_for_command(pid, &signals);
+	sigprocmask(SIG_SETMASK, &mask, NULL);
+	errno = error;
 	return status;
 }
 

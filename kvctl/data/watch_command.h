@@ -14,7 +14,8 @@ struct frame_event;
 
 /*
  * Runs the command to its end; a failure is a shortfall. `word` is the name of
- * the event, and `value` the command's input.
+ * the event, and `value` the command's input. A signal that ends kvctl first
+ * goes to the command and its descendants, and kvctl waits for the command.
  */
 void watch_command_run(const char *command, const char *word,
     const struct frame_event *event, struct slice value);
