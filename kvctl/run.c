@@ -36,6 +36,23 @@ foreign_option(const struct arguments *arguments, const struct verb *verb)
 	return OPTION_COUNT;
 }
 
+static void
+limit_range_to_prefix(struct kvctl_keys *keys)
+{
+	struct slice prefix = buffer_slice(&keys->prefix);
+	struct buffer end = {0};
+
+	if (slice_compare(buffer_slice(&keys->start), prefix) < 0)
+		buffer_replace(&keys->start, prefix);
+	buffer_append_prefix_end(&end, prefix);
+	if (buffer_size(&end) > 0 &&
+	    (buffer_size(&keys->end) == 0 ||
+		slice_compare(buffer_slice(&end), buffer_slice(&keys->end)) <
+		    0))
+		buffer_replace(&keys->end, buffer_slice(&end));
+	buffer_deinit(&end);
+}
+
 static enum exit_code
 take_keys(struct kvctl *kvctl)
 {
@@ -60,13 +77,7 @@ take_keys(struct kvctl *kvctl)
 			STATUS_OK)
 			return kvctl_say(
 			    EXIT_MISUSED, "%s; see kvctl --help", err.text);
-	if (options[OPTION_PREFIX] != NULL && options[OPTION_START] == NULL &&
-	    options[OPTION_END] == NULL) {
-		struct slice prefix = buffer_slice(&keys->prefix);
-
-		buffer_append_slice(&keys->start, prefix);
-		buffer_append_prefix_end(&keys->end, prefix);
-	}
+	limit_range_to_prefix(keys);
 	return EXIT_DONE;
 }
 
@@ -207,6 +218,7 @@ check_options(const struct kvctl *kvctl)
 	if (arguments_has(arguments, OPTION_PREFIX) &&
 	    (arguments_has(arguments, OPTION_START) ||
 		arguments_has(arguments, OPTION_END)) &&
+	    verb->run != kvctl_scan && verb->run != kvctl_count &&
 	    verb->run != kvctl_db_dump)
 		return kvctl_misuse(
 		    kvctl, "a prefix cannot be combined with --start or --end");

@@ -47,7 +47,7 @@ struct kvctl {
 		struct buffer word; /* the first of the words */
 		struct buffer prefix;
 		struct buffer key;
-		struct buffer start; /* those of the prefix, if there is one */
+		struct buffer start; /* within the prefix, if there is one */
 		struct buffer end;
 		struct buffer delimiter;
 	} keys;
