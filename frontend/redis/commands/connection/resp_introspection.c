@@ -190,11 +190,17 @@ write_key_spec(struct resp_call *call, const struct key_spec *spec)
 static void
 write_facts(struct resp_call *call, const struct resp_command *row)
 {
-	/* The older fields describe only the keys at fixed positions. */
-	const struct key_spec *last =
-	    &row->keys[row->keys[1].form == SPEC_RANGE];
-	uint32_t first = resp_first_key(row);
+	struct resp_command shown = *row;
+	const struct key_spec *last;
+	uint32_t first;
 
+	/* Cluster clients route a prefix by its slot, like a shard channel. */
+	if (row->keys[0].form == SPEC_PREFIX)
+		shown.keys[0] =
+		    (struct key_spec){USE_NOT_KEY, SPEC_RANGE, 1, 1, 1};
+	/* The older fields describe only the keys at fixed positions. */
+	last = &shown.keys[shown.keys[1].form == SPEC_RANGE];
+	first = resp_first_key(&shown);
 	resp_write_array(call->out, 10);
 	resp_write_number(
 	    call->out, command_set_name(resp_number(row)), row->arity);
@@ -204,9 +210,9 @@ write_facts(struct resp_call *call, const struct resp_command *row)
 	resp_write_integer(call->out, first > 0 ? last->step : 0);
 	write_words(call, row->categories, true);
 	write_words(call, row->tips, false);
-	resp_write_set(call->out, resp_protocol(call), spec_count(row));
-	for (size_t i = 0; i < spec_count(row); i++)
-		write_key_spec(call, &row->keys[i]);
+	resp_write_set(call->out, resp_protocol(call), spec_count(&shown));
+	for (size_t i = 0; i < spec_count(&shown); i++)
+		write_key_spec(call, &shown.keys[i]);
 }
 
 static size_t
