@@ -30,8 +30,26 @@ http_path_is_command(struct slice target)
 }
 
 bool
+http_path_cut_raw(struct slice *path, struct slice *database)
+{
+	struct slice rest = *path;
+	struct slice number = {0};
+
+	*database = number;
+	if (!text_take(&rest, "/-/") ||
+	    (text_take(&rest, "db/") && !text_cut(&rest, '/', &number)) ||
+	    !text_take(&rest, "raw/"))
+		return false;
+	*path = rest;
+	*database = number;
+	return true;
+}
+
+bool
 http_path_is_raw(struct slice target)
 {
-	return slice_starts_with(
-	    http_path_origin_form(target), slice_of_string("/" HTTP_PATH_RAW));
+	struct slice path = http_path_origin_form(target);
+	struct slice database;
+
+	return http_path_cut_raw(&path, &database);
 }

@@ -124,8 +124,8 @@ find_other(
 	}
 	return http_problem_set(problem, 404,
 	    "/-/ is the console; the other paths under it are kv/{key}, "
-	    "raw/{key}, keys, batch, edit, command, command/pipeline, "
-	    "command/multi-exec, "
+	    "raw/{key}, db/{db}/raw/{key}, keys, batch, edit, command, "
+	    "command/pipeline, command/multi-exec, "
 	    "status, watch, trace, elements, groups, consumers, "
 	    "pending, search, sizes, shards, indexes, indexes/{name}, query "
 	    "and openapi.json");
@@ -148,25 +148,26 @@ resource_find(struct slice path, size_t key_bytes_max, struct http_target *out,
 	    {"-/trace", HTTP_RESOURCE_TRACE},
 	};
 
-	if (path.size == 0) {
+	if (path.size == 0 && !out->is_raw) {
 		out->resource = HTTP_RESOURCE_ROOT;
 		return true;
 	}
 	out->resource = HTTP_RESOURCE_KEY;
-	if (path.size >= 2 && path.data[0] == '-' && path.data[1] == '/') {
+	if (path.size >= 2 && path.data[0] == '-' && path.data[1] == '/' &&
+	    !out->is_raw) {
 		for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 			if (slice_equal(
 				path, slice_of_string(others[i].path))) {
 				out->resource = others[i].resource;
 				return true;
 			}
-		if (!text_take(&path, out->is_raw ? HTTP_PATH_RAW : "-/kv/"))
+		if (!text_take(&path, "-/kv/"))
 			return find_other(path, out, problem);
 	}
 	if (path.size == 0)
 		return http_problem_set_field(problem, 400, "key",
 		    "the key is empty: it follows the slash, as in /%smykey",
-		    out->is_raw ? HTTP_PATH_RAW : "-/kv/");
+		    out->is_raw ? "-/raw/" : "-/kv/");
 	if (path.size > key_bytes_max)
 		return http_problem_set_limit(
 		    problem, 414, "key", "the key", key_bytes_max);
@@ -203,12 +204,15 @@ http_target_parse(struct slice target, size_t key_bytes_max,
 	out->database = 0;
 	out->is_local = false;
 	out->field = SLICE_EMPTY;
-	out->query = text_behind(path, 1);
+	out->query = path;
 	(void)text_cut(&out->query, '?', &path);
 	/* Before decoding, to agree with http_path_is_raw(). */
-	out->is_raw = slice_starts_with(path, slice_of_string(HTTP_PATH_RAW));
-	if (UNLIKELY(find_path_command(path, out)))
-		return true;
+	out->is_raw = http_path_cut_raw(&path, &out->path_database);
+	if (!out->is_raw) {
+		path = text_behind(path, 1);
+		if (UNLIKELY(find_path_command(path, out)))
+			return true;
+	}
 	if (path.size > 0 && memchr(path.data, '%', path.size) != NULL) {
 		size_t mark = buffer_size(scratch);
 
@@ -307,13 +311,21 @@ http_target_take_place(struct http_target *target, unsigned databases,
     struct buffer *scratch, struct http_problem *problem)
 {
 	struct slice query = target->query;
+	bool has_database = target->path_database.data != NULL;
 	bool is_alone = true;
 
+	if (has_database &&
+	    !database_take(target, target->path_database, databases, problem))
+		return false;
 	while (query.size > 0) {
 		struct slice pair;
 
 		(void)text_cut(&query, '&', &pair);
 		if (text_take(&pair, "db=")) {
+			if (has_database)
+				return http_problem_set_field(problem, 400,
+				    "db",
+				    "the path already names the database");
 			if (!database_take(target, pair, databases, problem))
 				return false;
 		} else if (text_take(&pair, "field=")) {

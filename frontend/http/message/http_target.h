@@ -51,8 +51,9 @@ struct http_target {
 	 * words of a command, which are still encoded.
 	 */
 	struct slice key;
-	uint8_t database; /* that the query names */
-	bool is_raw; /* KEY: /-/raw/{key} */
+	struct slice path_database; /* of /-/db/{db}/raw/; no data: none */
+	uint8_t database; /* that the path or the query names */
+	bool is_raw; /* KEY: /-/raw/{key} or /-/db/{db}/raw/{key} */
 	bool is_local; /* local=true: only the keys of this shard */
 	struct slice
 	    field; /* of its hash, that the query names; no data: none */
