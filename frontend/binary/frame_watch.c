@@ -2,7 +2,6 @@
 
 #include "common/base/mem.h"
 #include "common/handover/state_coder.h"
-#include "common/engine/lsm/view/view_reader.h"
 #include "frontend/core/session/session.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/watch/watch.h"
@@ -23,21 +22,6 @@ struct frame_watch {
 	uint64_t id; /* of the request */
 };
 
-/* Returns the TTL that remains now, as in every other reply. */
-static uint64_t
-ttl_of(struct front *front, const struct change *change)
-{
-	struct error ignored;
-	uint64_t now_ms;
-
-	if (change->deadline_ms == 0)
-		return 0;
-	/* The reader's clock advances only when it is refreshed. */
-	(void)!front_refresh(front, &ignored);
-	now_ms = view_reader_shown_ms(front->reader);
-	return change->deadline_ms > now_ms ? change->deadline_ms - now_ms : 1;
-}
-
 static void
 add_change(
     struct front *front, const struct change *change, struct frame_event *out)
@@ -53,7 +37,7 @@ add_change(
 	if (change->kind == CHANGE_PUT) {
 		out->type = (uint8_t)change->type;
 		out->has_value = change->has_value;
-		out->ttl_ms = ttl_of(front, change);
+		out->ttl_ms = watch_ttl_ms(front, change);
 	}
 	if (out->has_value)
 		out->sequence = change->sequence;

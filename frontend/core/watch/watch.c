@@ -32,8 +32,6 @@
 
 /* A watcher that had no event for this long is sent a heartbeat. */
 #define QUIET_MS 5000
-/* It is sent one sooner after this many changes of other keys. */
-#define QUIET_CHANGES 4096u
 
 /* A client's watcher ends if it cannot open the feed for this long. */
 #define OPEN_MS failure_timeout(SILENCE_OF_WORKER, 5000)
@@ -65,6 +63,20 @@ watch_scope_is_served(const struct slot_table *table, int slot)
 }
 
 /* Events */
+
+uint64_t
+watch_ttl_ms(struct front *front, const struct change *change)
+{
+	struct error ignored;
+	uint64_t now_ms;
+
+	if (change->deadline_ms == 0)
+		return 0;
+	/* The reader's clock advances only when it is refreshed. */
+	(void)!front_refresh_to(front, change->sequence, &ignored);
+	now_ms = view_reader_shown_ms(front->reader);
+	return change->deadline_ms > now_ms ? change->deadline_ms - now_ms : 1;
+}
 
 static bool
 tell(struct watcher *watcher, enum watch_event_kind kind, bool has_place,
@@ -573,7 +585,7 @@ is_quiet(const struct watcher *watcher)
 	uint64_t quiet_ms =
 	    loop_now_ms(watcher->watch->front->loop) - watcher->told_ms;
 	bool is_behind = watcher->place.sequence > watcher->reported_sequence +
-		(watcher->keys_only ? 0 : QUIET_CHANGES);
+		(watcher->keys_only ? 0 : WATCH_CURSOR_LAG_MAX);
 
 	return quiet_ms >= (is_behind ? WATCH_TICK_MS : QUIET_MS);
 }

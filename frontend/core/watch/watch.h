@@ -87,8 +87,14 @@ struct watch_event {
 
 #define WATCH_VALUE_BYTES_MAX (1u << 20)
 
+/* After this many changes of other keys, a client soon gets a newer cursor. */
+#define WATCH_CURSOR_LAG_MAX 4096u
+
 /* Returns the Redis command equivalent to the change, in lower case. */
 const char *watch_cause(const struct change *change);
+
+/* Returns the time that a put has left to live: at least 1, or 0 if none. */
+uint64_t watch_ttl_ms(struct front *front, const struct change *change);
 
 /* Returns the name of an event for clients, such as "put" or "gap". */
 const char *watch_event_name(const struct watch_event *event);

@@ -20,11 +20,18 @@ add_event(struct watch_poll *poll, struct watch_event *event)
 	}
 	if (event->kind == WATCH_CURSOR && !poll->is_in_group)
 		return;
-	if (buffer_size(&poll->body) >= WATCH_POLL_BYTES_MAX)
+	if (buffer_size(&poll->body) >= WATCH_POLL_VALUES_BYTES_MAX)
 		event->change.has_value = false;
 	poll->append(poll->context, event, &poll->body);
 	poll->count += event->kind != WATCH_CURSOR;
 	poll->is_in_group = !event->has_place;
+}
+
+static bool
+is_client_behind(const struct watch_poll *poll, uint64_t sequence)
+{
+	return poll->client_sequence != 0 &&
+	    sequence > poll->client_sequence + WATCH_CURSOR_LAG_MAX;
 }
 
 /* Returns true if the reply is ready. */
@@ -43,7 +50,9 @@ gather_events(struct watch_poll *poll)
 			return true;
 		}
 		add_event(poll, &event);
-		if (event.is_heartbeat && poll->is_due)
+		if (event.is_heartbeat &&
+		    (poll->is_due ||
+			is_client_behind(poll, event.place.sequence)))
 			return true;
 	}
 	return true;

@@ -6,8 +6,13 @@
  * A reply without events proves that the node is current, so at the timeout a
  * node without a quorum takes until its watcher ends.
  *
+ * While other keys change, the client's cursor would drop out of the history,
+ * and a lost connection would cause a gap. So the poll then ends early, with
+ * only a newer cursor.
+ *
  * Limits     A reply ends at the first group boundary after `count_max` events
- *            or WATCH_POLL_BYTES_MAX. The rest of that group has no values.
+ *            or WATCH_POLL_BYTES_MAX. After WATCH_POLL_VALUES_BYTES_MAX, the
+ *            rest of that group has no values.
  * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_CORE_WATCH_WATCH_POLL_H
@@ -20,6 +25,7 @@
 #include "frontend/core/watch/watch.h"
 
 #define WATCH_POLL_BYTES_MAX (1u << 20)
+#define WATCH_POLL_VALUES_BYTES_MAX (4u << 20)
 #define WATCH_POLL_COUNT_MAX 1000u
 #define WATCH_POLL_FOREVER UINT64_MAX
 
@@ -29,6 +35,7 @@ struct watch_poll {
 	/* The owner sets these before watch_poll_start(). */
 	struct watcher *watcher; /* borrowed; must call watch_poll_continue() */
 	unsigned count_max;
+	uint64_t client_sequence; /* of the request's cursor; 0: it had none */
 	/* Encodes an event; a WATCH_CURSOR only if it ends a group. */
 	void (*append)(
 	    void *context, const struct watch_event *event, struct buffer *out);

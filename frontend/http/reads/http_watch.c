@@ -10,7 +10,6 @@
 #include "common/codec/decimal.h"
 #include "common/handover/state_coder.h"
 #include "common/loop/loop.h"
-#include "common/engine/lsm/view/view_reader.h"
 #include "common/os/clock.h"
 #include "common/engine/types/json/value_json.h"
 #include "frontend/core/session/session.h"
@@ -214,15 +213,12 @@ static void
 print_put(const struct http_watch *watch, const struct change *change,
     struct buffer *out)
 {
-	uint64_t now_ms = view_reader_shown_ms(watch->session->front->reader);
-
 	buffer_append_byte(out, ',');
 	value_json_append_text(out, "key", change->key);
 	print_value(out, change);
 	if (change->deadline_ms != 0)
-		http_reply_ttl(out,
-		    change->deadline_ms > now_ms ? change->deadline_ms - now_ms
-						 : 1);
+		http_reply_ttl(
+		    out, watch_ttl_ms(watch->session->front, change));
 }
 
 static void
@@ -511,6 +507,7 @@ start_response(struct http_watch *watch, struct session *session)
 		return;
 	watch->poll = (struct watch_poll){.watcher = watch->watcher,
 	    .count_max = WATCH_POLL_COUNT_MAX,
+	    .client_sequence = watch->after.sequence,
 	    .append = print,
 	    .on_done = on_poll_done,
 	    .context = watch};

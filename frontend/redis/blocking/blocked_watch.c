@@ -2,7 +2,6 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
-#include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/types/json/value_json.h"
 #include "common/loop/loop.h"
 #include "common/protocols/resp/resp_writer.h"
@@ -150,21 +149,15 @@ add_value(struct blocked_watch *watch, const struct change *change)
 static void
 add_put(struct blocked_watch *watch, const struct change *change)
 {
-	struct front *front = watch->resp->session->front;
-	struct error ignored;
-
 	resp_write_bulk_string(
 	    begin_field(watch, "type"), value_type_name(change->type));
 	if (change->has_value)
 		add_value(watch, change);
-	if (change->deadline_ms == 0)
-		return;
-	/* The reader's clock advances only when it is refreshed. */
-	(void)!front_refresh(front, &ignored);
-	resp_write_integer(begin_field(watch, "ttl"),
-	    (int64_t)u64_max(1,
-		u64_excess(
-		    change->deadline_ms, view_reader_shown_ms(front->reader))));
+	else
+		resp_write_integer(begin_field(watch, "omitted"), 1);
+	if (change->deadline_ms != 0)
+		resp_write_integer(begin_field(watch, "ttl"),
+		    (int64_t)watch_ttl_ms(watch->resp->session->front, change));
 }
 
 static void
@@ -298,6 +291,7 @@ start_poll(struct blocked_watch *watch, struct watch_request *request)
 	watch->poll = (struct watch_poll){
 	    .watcher = watcher_create(session, &request->options),
 	    .count_max = (unsigned)request->count,
+	    .client_sequence = request->after.sequence,
 	    .append = append_event,
 	    .on_done = on_done,
 	    .context = watch};
