@@ -1,6 +1,6 @@
 #include "common/engine/lsm/record/range_set.h"
 
-#include <string.h>
+#include <stdlib.h>
 
 #include "common/base/array.h"
 #include "common/base/check.h"
@@ -65,30 +65,13 @@ sweep_pop(struct sweep *sweep)
 	sweep->heap[index] = last;
 }
 
-/*
- * Sorts by start. Each table adds its ranges in order, so unlike qsort() this
- * merge sort passes over sorted stretches. `spare` holds half of the ranges.
- */
-static void
-sort_ranges(
-    struct range_tombstone *ranges, size_t count, struct range_tombstone *spare)
+static int
+compare_starts(const void *a, const void *b)
 {
-	size_t half = count / 2;
-	size_t right = half;
+	const struct range_tombstone *x = a;
+	const struct range_tombstone *y = b;
 
-	if (count < 2)
-		return;
-	sort_ranges(ranges, half, spare);
-	sort_ranges(ranges + half, count - half, spare);
-	if (slice_compare(ranges[half - 1].start, ranges[half].start) <= 0)
-		return;
-	memcpy(spare, ranges, half * sizeof(ranges[0]));
-	for (size_t left = 0, out = 0; left < half; out++)
-		if (right < count &&
-		    slice_compare(ranges[right].start, spare[left].start) < 0)
-			ranges[out] = ranges[right++];
-		else
-			ranges[out] = spare[left++];
+	return slice_compare(x->start, y->start);
 }
 
 /*
@@ -123,16 +106,13 @@ void
 range_set_seal(struct range_set *set)
 {
 	size_t count = set->range_count;
-	struct range_tombstone *spare;
 	struct sweep sweep = {0};
 	struct slice bound;
 	size_t started = 0;
 
 	if (!set->is_unsealed)
 		return;
-	spare = mem_new_array(count / 2 + 1, sizeof(spare[0]));
-	sort_ranges(set->ranges, count, spare);
-	mem_free(spare);
+	qsort(set->ranges, count, sizeof(set->ranges[0]), compare_starts);
 	sweep.heap = mem_new_array(count, sizeof(sweep.heap[0]));
 	set->pieces =
 	    mem_resize(set->pieces, 2 * count * sizeof(set->pieces[0]));
