@@ -649,6 +649,7 @@ commit_begin(struct commit *commit, struct journal *journal,
     struct usage *usage, struct error *err)
 {
 	commit->journal = journal;
+	commit->store.can_refuse = journal != NULL;
 	commit->usage = usage;
 	write_history_reset(&commit->history, false, commit->point.sequence);
 	if (commit->crashes != NULL && !commit->config->options.replicated)

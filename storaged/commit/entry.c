@@ -108,9 +108,11 @@ apply_batches(struct commit *commit, const struct bundle *bundle,
 		if (disk_space_check_throttle(commit->space, refusal) !=
 		    STATUS_OK)
 			return STATUS_OK;
-		if (commit_apply(commit, batch, &result, refusal) != STATUS_OK)
-			return commit->has_failed ? error_copy(err, refusal)
-						  : STATUS_OK;
+		/* A batch that succeeds may leave the error of a query. */
+		if (commit_apply(commit, batch, &result, err) != STATUS_OK) {
+			(void)error_copy(refusal, err);
+			return commit->has_failed ? err->code : STATUS_OK;
+		}
 		commit->point.applied_batches++;
 		tell(results, &result);
 	}

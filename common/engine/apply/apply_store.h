@@ -83,6 +83,8 @@ struct apply_store {
 	    void *context, const struct entry *entry, struct cell *cell);
 	/* pass() may get inline collections without their bytes too. */
 	bool ignores_passed_values;
+	/* The batch is in no log yet, so a failure only refuses it. */
+	bool can_refuse;
 };
 
 #endif

@@ -10,6 +10,7 @@
 #include "common/engine/command/reply.h"
 #include "common/engine/lsm/record/entry.h"
 #include "common/engine/types/elements.h"
+#include "common/engine/types/key_query.h"
 #include "common/engine/apply/apply.h"
 #include "common/engine/apply/copy_budget.h"
 #include "common/engine/apply/deferred_edits.h"
@@ -43,6 +44,8 @@ struct state {
 	struct deferred_edits deferred;
 	bool is_deferring;
 	struct arena *memory; /* of a step */
+	uint32_t unreadable_count; /* of queries */
+	struct error *unreadable; /* why the last of them was */
 };
 
 /* Why a group was not applied. Zeroed: it was. */
@@ -86,10 +89,12 @@ evaluate_batch(const struct evaluation *evaluation, bool is_strict,
 	const struct batch *batch = evaluation->batch;
 	const struct apply_store *store = evaluation->store;
 	struct look_ahead ahead;
+	struct error unreadable;
 	struct state state = {
 	    .evaluation = evaluation,
 	    .expansion.is_strict = is_strict,
 	    .ahead = &ahead,
+	    .unreadable = &unreadable,
 	    .memory = write_set_scratch(evaluation->writes),
 	    .sequence = evaluation->first_sequence + 1,
 	};
@@ -363,6 +368,42 @@ finish_step(struct state *state, struct step *step, enum group_result *result)
 		*result = unless_first(state, GROUP_REPLY_FULL);
 }
 
+/*
+ * Returns true if a failed step was only a query, which is now answered. A node
+ * that can read the value may give no answer, and then keeps the versions.
+ */
+static __attribute__((noinline)) bool
+skip_unreadable_query(
+    struct state *state, struct step *step, const struct error *err)
+{
+	if (!step_query_answer_unreadable(step, err))
+		return false;
+	write_set_keep(state->evaluation->writes);
+	state->unreadable_count++;
+	*state->unreadable = *err;
+	return true;
+}
+
+/*
+ * The true answers of unreadable queries matter only near the limits of a
+ * batch. There it fails, since other nodes might apply it differently.
+ */
+static __attribute__((noinline)) enum status
+check_unreadable_queries(
+    const struct state *state, const struct step *step, struct error *err)
+{
+	uint64_t reply_bytes = reply_builder_bytes(&state->reply) +
+	    step->reply.old.size +
+	    (uint64_t)state->unreadable_count *
+		(KEY_ANSWER_HEAD_BYTES_MAX + KEY_ANSWER_ELEMENT_BYTES_MAX);
+
+	if (!state->expansion.is_strict && reply_bytes <= REPLY_BYTES_MAX / 2 &&
+	    state->expansion.copied_bytes <= COPY_RESIZE_BYTES_MAX)
+		return STATUS_OK;
+	*err = *state->unreadable;
+	return err->code;
+}
+
 /* Takes one command of a group; *result is APPLIED if it went well. */
 static enum status
 take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
@@ -406,7 +447,11 @@ take_step(struct state *state, struct batch_cursor *cursor, struct step *step,
 		    : GROUP_NO_PLACE;
 		return STATUS_OK;
 	}
-	if (step_evaluate(step, result, err) != STATUS_OK)
+	if (step_evaluate(step, result, err) != STATUS_OK &&
+	    !skip_unreadable_query(state, step, err))
+		return err->code;
+	if (UNLIKELY(state->unreadable_count > 0) &&
+	    check_unreadable_queries(state, step, err) != STATUS_OK)
 		return err->code;
 	finish_step(state, step, result);
 	if (LIKELY(reply_builder_bytes(&state->reply) + step->reply.old.size +
@@ -654,7 +699,9 @@ apply_deferred(struct state *state, const struct command *first,
 
 	state->deferred.are_due = true;
 	CHECK(locate(state->evaluation, &step.command));
-	if (step_evaluate(&step, result, err) != STATUS_OK)
+	if (step_evaluate(&step, result, err) != STATUS_OK ||
+	    (state->unreadable_count > 0 &&
+		check_unreadable_queries(state, &step, err) != STATUS_OK))
 		return err->code;
 	if (*result == GROUP_APPLIED)
 		write_set_commit(state->evaluation->writes);

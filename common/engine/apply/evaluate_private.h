@@ -77,6 +77,12 @@ enum status step_evaluate(
     struct step *step, enum group_result *result, struct error *err) MUST_CHECK;
 
 /*
+ * For any step that has failed with `err`. If that is a query of a logged batch
+ * whose value cannot be read, answers it as unreadable and returns true.
+ */
+bool step_query_answer_unreadable(struct step *step, const struct error *err);
+
+/*
  * Call before the command's keys are converted to their stored form, if the
  * evaluation has ownership. Returns false, with the result, for a foreign key.
  */

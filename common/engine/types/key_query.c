@@ -19,7 +19,8 @@
 #define ANSWER_KEY 0x01U
 #define ANSWER_WRONG_TYPE 0x02U
 #define ANSWER_MEMBER 0x04U
-#define ANSWER_HEAD_MAX 0x07U
+#define ANSWER_UNREADABLE 0x08U
+#define ANSWER_HEAD_MAX 0x0fU
 
 _Static_assert(2 + 4 * VARINT_BYTES_MAX + 2 * (2 + SCORE_BYTES) +
 	    KEY_QUERY_MEMBER_BYTES_MAX <=
@@ -224,7 +225,8 @@ key_answer_encode(const struct key_answer *answer, uint8_t *bytes)
 
 	*to++ = (uint8_t)((answer->has_key ? ANSWER_KEY : 0) |
 	    (answer->is_wrong_type ? ANSWER_WRONG_TYPE : 0) |
-	    (answer->has_member ? ANSWER_MEMBER : 0));
+	    (answer->has_member ? ANSWER_MEMBER : 0) |
+	    (answer->is_unreadable ? ANSWER_UNREADABLE : 0));
 	to += varint_store(to, answer->number);
 	to += varint_store(to, answer->ttl_ms);
 	if (answer->has_member) {
@@ -245,7 +247,8 @@ key_answer_decode(struct slice bytes, struct key_answer *out)
 		return false;
 	*out = (struct key_answer){.has_key = (head & ANSWER_KEY) != 0,
 	    .is_wrong_type = (head & ANSWER_WRONG_TYPE) != 0,
-	    .has_member = (head & ANSWER_MEMBER) != 0};
+	    .has_member = (head & ANSWER_MEMBER) != 0,
+	    .is_unreadable = (head & ANSWER_UNREADABLE) != 0};
 	if (!varint_take(&bytes, &out->number) ||
 	    !varint_take(&bytes, &out->ttl_ms) ||
 	    (out->has_member && !bytes_take(&bytes, SCORE_BYTES, &score)))

@@ -49,6 +49,7 @@ struct key_query {
 struct key_answer {
 	bool has_key;
 	bool is_wrong_type;
+	bool is_unreadable; /* the value is corrupt; nothing else is set */
 	bool has_member; /* SCORE, RANK */
 	uint64_t number; /* the rank or the count; the deadline, or 0 */
 	uint64_t ttl_ms; /* DEADLINE: at least 1 if there is one */

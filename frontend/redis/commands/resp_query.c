@@ -55,6 +55,10 @@ resp_query_take_answer(struct resp_call *call, struct key_answer *out)
 {
 	if (!key_answer_decode(call->answer, out))
 		return resp_reject_limit(call, RESP_ERROR_DAMAGED);
+	if (out->is_unreadable)
+		return resp_reject_limit(call,
+		    "ERR the value is corrupt; see the log of the node that "
+		    "accepted the writes");
 	resp_count_lookup(call, call->arguments[1], out->has_key);
 	return !out->is_wrong_type || resp_reject(call, RESP_ERROR_TYPE);
 }

@@ -1,6 +1,7 @@
 #include "common/engine/apply/commands/step_query.h"
 
 #include "common/base/check.h"
+#include "common/engine/apply/apply_store.h"
 #include "common/engine/apply/collections/ordered_value.h"
 #include "common/engine/apply/sorted_sets/member_scores.h"
 #include "common/engine/command/fence.h"
@@ -35,7 +36,12 @@ find_member(void *value, struct slice member, struct element *out, bool *found,
 	return member_scores_get(value, member, out, found, err);
 }
 
-/* A malformed value gets no answer, so that its reader reports it. */
+static void
+reply_unreadable(struct step *step)
+{
+	reply(step, &(struct key_answer){.is_unreadable = true});
+}
+
 static enum status
 answer_sorted_set(
     struct step *step, const struct key_query *query, struct error *err)
@@ -52,14 +58,19 @@ answer_sorted_set(
 			.has_key = true, .is_wrong_type = true});
 		return STATUS_OK;
 	}
-	if (!ordered_value_read(step, VALUE_SORTED_SET, &value))
-		return STATUS_OK;
-	if (key_query_answer(query, &source, &answer, err) != STATUS_OK)
-		return value.nodes.has_failed || err->code != STATUS_CORRUPT
-		    ? err->code
-		    : STATUS_OK;
-	if (!answer.is_too_long)
-		reply(step, &answer);
+	if (ordered_value_read(step, VALUE_SORTED_SET, &value)) {
+		if (key_query_answer(query, &source, &answer, err) ==
+		    STATUS_OK) {
+			if (!answer.is_too_long)
+				reply(step, &answer);
+			return STATUS_OK;
+		}
+		if (value.nodes.has_failed || err->code != STATUS_CORRUPT)
+			return err->code;
+	}
+	/* The value is malformed. Without an answer, its reader reports it. */
+	if (query->is_required)
+		reply_unreadable(step);
 	return STATUS_OK;
 }
 
@@ -83,4 +94,22 @@ step_query_evaluate(
 	if (query.is_required && !step->reply.has_old)
 		*result = GROUP_TOO_LARGE;
 	return STATUS_OK;
+}
+
+bool
+step_query_answer_unreadable(struct step *step, const struct error *err)
+{
+	struct key_query query;
+
+	if (!command_is_query(&step->command) ||
+	    step->evaluation->store->can_refuse ||
+	    (err->code != STATUS_CORRUPT && err->code != STATUS_IO))
+		return false;
+	CHECK(key_query_decode(step->command.value, &query));
+	/* The data decides whether a condition or a required range fails. */
+	if (step->command.flags != 0 ||
+	    (query.is_required && query.kind == KEY_QUERY_RANGE))
+		return false;
+	reply_unreadable(step);
+	return true;
 }

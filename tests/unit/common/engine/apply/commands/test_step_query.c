@@ -394,6 +394,91 @@ another_type_is_an_answer(void)
 	apply_fixture_deinit(&fixture);
 }
 
+/* Damage */
+
+static bool is_damaged;
+
+static enum status
+get_unless_damaged(void *context, const struct apply_key *key,
+    struct entry *out, bool *found, struct error *err)
+{
+	if (is_damaged && slice_equal(key->key, slice_of_string(KEY)))
+		return error_set(err, STATUS_CORRUPT, "damaged");
+	return plain_store.get(context, key, out, found, err);
+}
+
+/* Applies the query, a write, and `read_count` reads of its 1 MiB. */
+static enum status
+apply_with_damage(const struct key_query *query, unsigned read_count)
+{
+	static const uint8_t value[1U << 20U];
+	const struct slice key = slice_of_string("other");
+	struct batch_origin origin = fixture.origin;
+	struct apply_result result;
+	enum status status;
+	struct batch batch;
+	struct error err;
+
+	add_query(query);
+	apply_fixture_add_group(&fixture,
+	    &(struct command){.op = COMMAND_PUT,
+		.key = key,
+		.value = slice_of(value, sizeof(value))});
+	while (read_count-- > 0)
+		apply_fixture_add_group(&fixture,
+		    &(struct command){.op = COMMAND_CHECK,
+			.flags = COMMAND_RETURN_OLD,
+			.key = key});
+	origin.answered = origin.number++;
+	ASSERT_OK(batch_decode(batch_builder_finish(
+				   &fixture.builder, &origin, fixture.now_ms),
+		      &batch, &err),
+	    &err);
+	is_damaged = true;
+	status = apply_batch(fixture.apply, &batch, fixture.sequence,
+	    &fixture.map.store, &result, &err);
+	is_damaged = false;
+	if (status == STATUS_OK) {
+		ASSERT_OK(
+		    reply_decode(result.reply, &fixture.reply, &err), &err);
+		fixture.cursor = reply_cursor_at_start(&fixture.reply);
+	}
+	return status;
+}
+
+static void
+damage_fails_a_logged_batch_only_if_the_answer_might_matter(void)
+{
+	static const struct {
+		struct key_query query;
+		unsigned read_count;
+		bool can_refuse;
+		bool is_applied;
+	} rows[] = {{{.kind = KEY_QUERY_RANGE}, .is_applied = true},
+	    {{.kind = KEY_QUERY_RANK, .is_required = true}, 1, false, true},
+	    {{.kind = KEY_QUERY_RANK}, .can_refuse = true},
+	    {{.kind = KEY_QUERY_RANGE, .is_required = true}, .read_count = 0},
+	    {{.kind = KEY_QUERY_RANK}, .read_count = 63}};
+	struct key_answer answer;
+	struct entry entry;
+
+	for (size_t i = 0; i < SUITE_COUNT(rows); i++) {
+		start();
+		fill(MEMBERS);
+		fixture.map.store.get = get_unless_damaged;
+		fixture.map.store.can_refuse = rows[i].can_refuse;
+		CU_ASSERT_EQUAL_FATAL(
+		    apply_with_damage(&rows[i].query, rows[i].read_count),
+		    rows[i].is_applied ? STATUS_OK : STATUS_CORRUPT);
+		CU_ASSERT_EQUAL(apply_fixture_find(&fixture, "other", &entry),
+		    rows[i].is_applied);
+		if (rows[i].is_applied)
+			CU_ASSERT_TRUE(
+			    take_answer(&answer) && answer.is_unreadable);
+		apply_fixture_deinit(&fixture);
+	}
+}
+
 /* The encoding */
 
 static void
@@ -430,6 +515,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(the_arguments_bound_the_elements),
 	    SUITE_CASE(deadlines_count_from_the_time_of_the_batch),
 	    SUITE_CASE(another_type_is_an_answer),
+	    SUITE_CASE(
+		damage_fails_a_logged_batch_only_if_the_answer_might_matter),
 	    SUITE_CASE(a_query_has_fixed_bytes_and_needs_the_newest_rules),
 	};
 
