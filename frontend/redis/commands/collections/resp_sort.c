@@ -2,7 +2,8 @@
  * SORT and SORT_RO.
  *
  * These commands may look up keys that no argument names, one for each element,
- * and SORT may store its result. They therefore run in script workers.
+ * and SORT may store its result. A STORE or a long sort runs in a script
+ * worker.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -16,6 +17,13 @@
 #include "frontend/redis/commands/collections/resp_scores.h"
 #include "common/protocols/resp/resp_writer.h"
 #include "common/engine/reader/tcp_store.h"
+
+/* A frontend sorts this many elements in about a millisecond. */
+#define LOCAL_COST_MAX 4096U
+
+/* A lookup costs as much as this many elements, and so do its bytes. */
+#define LOOKUP_COST 2U
+#define BYTES_PER_COST 512U
 
 /* An item is small, because there is one for each element. */
 struct item {
@@ -31,6 +39,7 @@ struct item {
 struct sorting {
 	struct arena memory;
 	struct buffer key; /* of the last lookup */
+	uint64_t cost; /* so far, as in LOCAL_COST_MAX */
 	size_t kept_bytes; /* of the elements, items and weights */
 	enum value_type type;
 	const uint8_t *elements;
@@ -142,6 +151,17 @@ resp_sort_stays_in_slot(const struct resp_call *call)
 	return stays || !is_valid;
 }
 
+/* Returns false if the command has to move to a script worker. */
+static bool
+add_cost(struct resp_call *call, struct sorting *sorting, uint64_t cost)
+{
+	sorting->cost += cost;
+	if (sorting->cost <= LOCAL_COST_MAX || !call->may_move)
+		return true;
+	call->moves = true;
+	return false;
+}
+
 /* Elements */
 
 static struct slice
@@ -224,7 +244,8 @@ take_elements(struct resp_call *call, struct sorting *out)
 	struct element element;
 	size_t item_bytes;
 
-	if (!open_elements(call, out, &packed))
+	if (!open_elements(call, out, &packed) ||
+	    !add_cost(call, out, packed.count))
 		return false;
 	/* The elements have been copied from there. */
 	buffer_deinit(&call->task->whole);
@@ -326,6 +347,7 @@ look_up(struct resp_call *call, struct sorting *sorting, struct slice pattern,
 		&found, err) != STATUS_OK)
 		return err->code;
 	resp_count_lookup(call, key, found);
+	sorting->cost += LOOKUP_COST;
 	if (found && field.size == 0 &&
 	    value_complete_string(
 		call->store, &entry, &call->task->whole, err) != STATUS_OK)
@@ -386,6 +408,8 @@ weigh(struct resp_call *call, struct sorting *sorting)
 			    keep_weight(sorting, item, weight, &err) !=
 				STATUS_OK)))
 			return resp_ordered_fail(call, 1, &err);
+		if (!add_cost(call, sorting, weight.size / BYTES_PER_COST))
+			return false;
 		if (sorting->is_alpha || weight.data == NULL)
 			continue;
 		is_valid &=
@@ -485,6 +509,11 @@ go_over(struct resp_call *call, struct sorting *sorting,
 				&err) != STATUS_OK) {
 				out->end = out->start + mark;
 				return resp_ordered_fail(call, 1, &err);
+			}
+			if (!add_cost(
+				call, sorting, value.size / BYTES_PER_COST)) {
+				out->end = out->start + mark;
+				return false;
 			}
 			show(call, out, &value);
 		}

@@ -12,8 +12,8 @@
 #define SURPLUS_COUNT_MIN 1024
 #define SURPLUS_BYTES_MIN (8u << 20)
 
-/* A frontend checks this many places in a millisecond or two. */
-#define LOCAL_CANDIDATES_MAX 16384U
+/* A frontend checks this many places in about a millisecond. */
+#define LOCAL_CANDIDATES_MAX 4096U
 
 /* One for each bound, and one to visit the members. */
 #define SEARCHES_PER_RANGE 3
