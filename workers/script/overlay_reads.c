@@ -6,6 +6,9 @@
 #include "workers/script/script_watchdog.h"
 
 /* A page of a scan: the snapshot's keys, merged with the written ones. */
+/* Beyond this ratio, RANDOMKEY neglects the keys that its script has added. */
+#define SCANNED_PER_WRITTEN_KEY_MAX 64U
+
 struct page {
 	struct overlay *overlay;
 	unsigned database;
@@ -247,14 +250,31 @@ reads_size(void *context, unsigned database, uint64_t *keys)
 	return !correction.has_failed;
 }
 
+static void
+count_present_key(void *count, const struct overlay_key *key)
+{
+	*(uint64_t *)count += key->is_present;
+}
+
+/* Samples lack the script's new keys, so a scan has to choose among many. */
 static bool
 reads_random_key(
     void *context, unsigned database, uint64_t random, struct buffer *out)
 {
-	const struct overlay *overlay = context;
+	struct overlay *overlay = context;
+	const struct tcp_store *snapshot = &overlay->snapshot;
+	struct key_estimate stored = {0};
+	uint64_t written_count = 0;
 
-	return overlay->snapshot.random_key(
-	    overlay->snapshot.context, database, random, out);
+	overlay_index_visit(overlay, database, &(struct key_range){0},
+	    count_present_key, &written_count);
+	if (written_count > 0) {
+		snapshot->estimate(snapshot->context, database, 0, &stored);
+		if (stored.entries <=
+		    SCANNED_PER_WRITTEN_KEY_MAX * written_count)
+			return true;
+	}
+	return snapshot->random_key(snapshot->context, database, random, out);
 }
 
 /* After a range deletion samples of the snapshot would be wrong. */

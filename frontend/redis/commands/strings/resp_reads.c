@@ -400,15 +400,14 @@ resp_scan_prefix(struct resp_call *call, struct slice prefix,
 /* If samples find no key, RANDOMKEY chooses among this many first keys. */
 #define PASSED_KEYS_MAX (1u << 17)
 
-/* The last one that comes is it. */
+/* In a script, a scan may return more keys than were asked for. */
 static void
 pass_key(void *visitor, const struct tcp_entry *entry)
 {
 	struct tcp_task *task = visitor;
 
-	task->next++;
-	buffer_clear(&task->gathered, 0);
-	buffer_append_slice(&task->gathered, entry->key);
+	if (task->next++ == task->count)
+		buffer_replace(&task->gathered, entry->key);
 }
 
 /*
