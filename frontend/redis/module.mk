@@ -69,6 +69,7 @@ $(call library,frontend/redis,\
     script_client/script_commit.c script_client/script_gate.c \
     script_client/script_reservation.c script_client/script_sequencing.c \
     script_client/script_stats.c script_client/script_system_writes.c \
+    script_client/script_history.c \
     script_client/script_turns.c script_client/value_builder.c \
     script_client/worker_loads.c \
     search/catalog_commit.c search/catalog_plan.c search/document_delete.c \

@@ -36,6 +36,7 @@ struct script_call {
 	struct resp *resp;
 	uint32_t reply_number; /* in the session */
 	uint64_t number; /* in order of submission */
+	uint64_t script; /* for script_history.h */
 	struct buffer request; /* encoded */
 	struct buffer reply;
 	struct buffer
@@ -46,6 +47,7 @@ struct script_call {
 	enum consistency consistency; /* of its reads; never the default */
 	bool skips_texts; /* the disk had no room for them */
 	bool is_lua; /* and not a MULTI or a single command */
+	bool only_reads; /* by its commands */
 	bool is_paid; /* struct drain_write */
 	bool runs_alone;
 	bool is_slow; /* it was slow in some attempt */

@@ -15,6 +15,7 @@
 #include "common/base/mem.h"
 #include "common/base/mem_release.h"
 #include "common/codec/append.h"
+#include "common/codec/checksum.h"
 #include "common/engine/reader/write_status.h"
 #include "common/engine/types/value_module.h"
 #include "common/ipc/damage_reporter.h"
@@ -31,6 +32,8 @@
 #include "frontend/core/session/write_pacing.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/commands/resp_results.h"
+#include "frontend/redis/commands/transactions/multi_route.h"
+#include "frontend/redis/commands/transactions/resp_transaction.h"
 #include "frontend/redis/commands/transactions/write_intent.h"
 #include "frontend/redis/script_client/script_commit.h"
 #include "frontend/redis/script_client/script_gate.h"
@@ -379,6 +382,21 @@ fits(const struct script_call *call, uint32_t count, size_t bytes,
 		bytes + buffer_size(&call->request) <= ROUND_BYTES_MAX);
 }
 
+/* Bystanders and contended scripts take turns. */
+static bool
+is_selected(const struct script_client *client, const struct script_call *call,
+    enum script_selection selection)
+{
+	const struct script_sequencing *sequencing =
+	    &client->commits.sequencing;
+
+	if (selection == SELECT_FOR_SEQUENCER)
+		return !script_sequencing_is_bystander(
+		    sequencing, call, !script_call_is_oldest(call));
+	return selection != SELECT_BYSTANDERS ||
+	    script_sequencing_is_bystander(sequencing, call, false);
+}
+
 /* Moves those that go now to `calls`; the message has their requests. */
 static uint32_t
 fill_round(struct script_client *client, struct script_calls *calls,
@@ -407,6 +425,7 @@ fill_round(struct script_client *client, struct script_calls *calls,
 	for (; call != NULL && count < SCRIPTS_MAX; call = next) {
 		next = TAILQ_NEXT(call, link);
 		if (call->resp->scripts.full_round == client->last_round ||
+		    !is_selected(client, call, selection) ||
 		    !script_gate_admits(&client->gate, call, calls, selection))
 			continue;
 		if (!fits(call, count, buffer_size(message), selection))
@@ -487,15 +506,27 @@ send_to_sequencer(struct script_client *client)
 	uint64_t number;
 
 	TAILQ_INIT(&calls);
-	if (!script_sequencing_is_wanted(
-		&client->commits, TAILQ_FIRST(&client->waiting)) ||
-	    fill_round(client, &calls, SELECT_FOR_SEQUENCER) == 0)
+	if (fill_round(client, &calls, SELECT_FOR_SEQUENCER) == 0)
 		return false;
 	scripts = buffer_slice(&client->message);
 	(void)u64_take(&scripts, &number);
 	script_sequencing_send(
 	    &client->commits, &calls, scripts, client->gather.sent_count);
 	return true;
+}
+
+/* Returns false if the next call is for an ordinary round. */
+static bool
+send_contended(struct script_client *client)
+{
+	const struct script_call *first = TAILQ_FIRST(&client->waiting);
+
+	if (!script_sequencing_is_wanted(&client->commits, first))
+		return false;
+	if (script_sequencing_is_bystander(
+		&client->commits.sequencing, first, false))
+		send_round(client, SELECT_BYSTANDERS);
+	return is_running(client) || send_to_sequencer(client);
 }
 
 static void
@@ -590,7 +621,7 @@ work_run(void *context)
 	 */
 	if (first->defeats > 0 && first->due_ms <= loop_now_ms(client->loop))
 		fail_overdue(client);
-	if (!send_to_sequencer(client))
+	if (!send_contended(client))
 		send_round(client, SELECT_PERMITTED);
 }
 
@@ -943,6 +974,18 @@ may_write_document(
 	    resp_value_type(command) == (enum value_type)VALUE_JSON;
 }
 
+static bool
+only_reads(const struct resp *resp)
+{
+	const struct resp_command *command = resp->call.command;
+
+	if (command->kind == KIND_EXEC)
+		return !resp_transaction_facts(resp->client.transaction)
+			    ->writes;
+	return (command->flags & CMD_READONLY) != 0 ||
+	    write_intent_is_read_form(&resp->call);
+}
+
 static enum answer
 submit_call(struct resp *resp, struct script_request *request,
     const struct slice *arguments, const struct batch_builder *system_writes)
@@ -973,6 +1016,9 @@ submit_call(struct resp *resp, struct script_request *request,
 		return ANSWER_REPLIED;
 	}
 	call->system_writes = system_writes;
+	call->script =
+	    hash64(request->is_command ? arguments[0] : request->text);
+	call->only_reads = only_reads(resp);
 	call->consistency = script_gate_consistency(
 	    resp, request->only_loads || write_intent_exists(&resp->call));
 	/*

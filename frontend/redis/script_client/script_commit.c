@@ -302,6 +302,10 @@ sort_call(struct sorting *sorting, struct script_call *call,
 		TAILQ_INSERT_TAIL(&sorting->again, call, link);
 		return;
 	}
+	script_history_add_run(&sorting->commits->sequencing.history,
+	    call->script,
+	    !call->is_lua || script_stats_has_write(buffer_slice(&call->notes)),
+	    result->reply.size);
 	buffer_clear(&call->reply, SIZE_MAX);
 	mem_release_move(&call->reply, result->reply);
 	buffer_replace(&call->new_names, result->new_names);

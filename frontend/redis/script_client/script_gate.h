@@ -36,6 +36,7 @@ struct script_gate {
 enum script_selection {
 	SELECT_PERMITTED,
 	SELECT_LOCAL, /* of those, the ones with local consistency */
+	SELECT_BYSTANDERS, /* of those, the ones that avoid the sequencer */
 	SELECT_FOR_SEQUENCER, /* it needs no permit */
 };
 

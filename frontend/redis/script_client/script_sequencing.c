@@ -64,6 +64,20 @@ script_sequencing_is_wanted(
 	return now_ms < sequencing->contended_ms;
 }
 
+bool
+script_sequencing_is_bystander(const struct script_sequencing *sequencing,
+    const struct script_call *call, bool follows)
+{
+	const struct script_history *history = &sequencing->history;
+
+	if (call->defeats > 0)
+		return false;
+	return script_history_has_large_replies(history, call->script) ||
+	    (!follows &&
+		(call->only_reads ||
+		    script_history_only_reads(history, call->script)));
+}
+
 /* Only the frontend can evict keys, or admit a write that drains a queue. */
 static bool
 has_full_database(const struct resp *resp)

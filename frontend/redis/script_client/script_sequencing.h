@@ -11,6 +11,7 @@
 
 #include "frontend/core/session/session.h"
 #include "frontend/redis/script_client/script_call.h"
+#include "frontend/redis/script_client/script_history.h"
 
 struct script_commits;
 
@@ -27,6 +28,7 @@ struct script_sequencing {
 	struct script_commits *commits;
 	uint64_t contended_ms; /* until then scripts go to the sequencer */
 	uint64_t refused_ms; /* until then none do */
+	struct script_history history;
 	/* The batch in flight: */
 	struct script_calls calls;
 	uint32_t group_count;
@@ -41,6 +43,14 @@ void script_sequencing_deinit(struct script_sequencing *sequencing);
 /* Returns true if the queue that begins with `first` is contended. */
 bool script_sequencing_is_wanted(
     struct script_commits *commits, const struct script_call *first);
+
+/*
+ * Returns true if the call is to run in its frontend although other scripts are
+ * contended: it has had no conflict, and only reads or has large replies. A
+ * read that `follows` its client's scripts into a batch stays with them.
+ */
+bool script_sequencing_is_bystander(const struct script_sequencing *sequencing,
+    const struct script_call *call, bool follows);
 
 /* Returns true if the call may follow `bytes` of others in a batch. */
 bool script_sequencing_takes(const struct script_call *call, size_t bytes);
