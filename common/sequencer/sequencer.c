@@ -298,7 +298,21 @@ has_build_request(struct slice notes)
 	return false;
 }
 
-/* Returns false if the reply cannot become an outcome. */
+static bool
+has_publication(struct slice notes)
+{
+	struct script_publication ignored;
+
+	while (notes.size > 0) {
+		struct slice script = script_refusals_decode(&notes);
+
+		if (script_publication_take(&script, &ignored))
+			return true;
+	}
+	return false;
+}
+
+/* Keeps a reply that can become an outcome. Returns false to end the round. */
 static bool
 keep_reply(struct sequencer *sequencer, struct part *part, struct slice reply)
 {
@@ -315,7 +329,8 @@ keep_reply(struct sequencer *sequencer, struct part *part, struct slice reply)
 		    sequencer->damage, script_refusals_find_damage(notes));
 	buffer_append_slice(&part->reply, reply);
 	sequencer->reply_bytes += reply.size;
-	return true;
+	/* The frontends of one round would publish in any order. */
+	return !has_publication(notes);
 }
 
 static void

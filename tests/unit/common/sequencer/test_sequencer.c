@@ -41,6 +41,7 @@ struct set {
 	const char *key; /* that it writes, or NULL */
 	uint8_t database;
 	bool has_conflict;
+	bool publishes;
 	bool depends; /* on this set: */
 	uint32_t place;
 	uint32_t script;
@@ -210,6 +211,19 @@ append_commit(struct buffer *reply, const struct set *set)
 	buffer_deinit(&key);
 }
 
+static void
+append_notes(struct buffer *reply, const struct set *set)
+{
+	struct buffer notes = {0};
+
+	if (set->publishes)
+		script_publication_add(&notes,
+		    &(struct script_publication){
+			.channel = slice_of_string("news")});
+	sized_append(reply, buffer_slice(&notes));
+	buffer_deinit(&notes);
+}
+
 /* Each script returns ":1". */
 static void
 answer(struct fixture *fixture, const struct set *sets, uint32_t count)
@@ -222,6 +236,8 @@ answer(struct fixture *fixture, const struct set *sets, uint32_t count)
 			.set = i, .reply = slice_of_string(":1\r\n")});
 	for (uint32_t i = 0; i < count; i++)
 		append_commit(&reply, &sets[i]);
+	for (uint32_t i = 0; i < count; i++)
+		append_notes(&reply, &sets[i]);
 	send_reply(fixture, STATUS_OK, buffer_slice(&reply));
 	buffer_deinit(&reply);
 }
@@ -599,6 +615,24 @@ a_worker_that_dies_takes_no_script_with_it(void)
 }
 
 static void
+a_batch_that_publishes_ends_its_round(void)
+{
+	const struct set sets[] = {{0}, {.key = "k", .publishes = true}};
+	struct fixture fixture;
+
+	set_up(&fixture, 1, PATIENCE_MS, PATIENCE_MS);
+	CU_ASSERT_TRUE(add_batch(&fixture, 1, 2, 0));
+	CU_ASSERT_TRUE(add(&fixture, 2));
+	run(&fixture, 0);
+	answer(&fixture, sets, 2);
+	CU_ASSERT_TRUE_FATAL(sequencer_is_done(fixture.sequencer));
+	expect_batch(&fixture, 1, 2, "r..");
+	expect_end(&fixture);
+	run(&fixture, 0);
+	tear_down(&fixture);
+}
+
+static void
 without_workers_none_is_taken(void)
 {
 	struct fixture fixture;
@@ -620,6 +654,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(they_run_on_all_that_was_in_the_log),
 	    SUITE_CASE(a_late_batch_sees_the_entries_before_its_arrival),
 	    SUITE_CASE(a_batch_that_cannot_continue_a_round_begins_the_next),
+	    SUITE_CASE(a_batch_that_publishes_ends_its_round),
 	    SUITE_CASE(others_wait_only_so_long),
 	    SUITE_CASE(a_worker_that_hangs_is_left),
 	    SUITE_CASE(a_worker_with_a_slow_script_is_left),
