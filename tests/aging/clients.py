@@ -204,6 +204,10 @@ class Clients:
             ("RENAME", name + ":renamed", "overwritten"),
             ("KV.DELPREFIX", name + ":d"),
             ("SETRANGE", "long", self.chance.randrange(30000), self.text()),
+            ("SET", name + ":renewed", self.text(6000), "EX", 60),
+            ("EXPIRE", name + ":renewed", HOUR_S),
+            ("APPEND", name + ":edited", self.text(6000)),
+            ("EXPIRE", name + ":edited", HOUR_S),
             ("FT.CREATE", name, "PREFIX", 1, "item:", "SCHEMA", "tag", "TAG"),
             ("FT.DROPINDEX", name),
             ("PUBLISH", name, "message")])

@@ -16,6 +16,8 @@ from support.nodes.cluster_nodes import Cluster
 from support.nodes.kvctl import kvctl_text
 from support.nodes.node import CLOCK, Node, add_variables, is_idle
 from support.nodes.node_clock import pass_time
+from support.nodes.sync_points import SyncPoints
+from support.redis.queue_load import sequencing
 
 DAY_S = 86400
 VISITS_PER_DAY = 3
@@ -72,6 +74,7 @@ class World:
             add_heap_gauge(node)
             os.mkdir(backups_of(node))
             node.variables["KVSTORE_BACKUP_ARCHIVE"] = archive_of(node)
+        self.points = list(map(SyncPoints, self.nodes))
         store.start()
         self.clients = [Clients(node, self.chance) for node in self.nodes]
         for clients in self.clients:
@@ -120,7 +123,8 @@ class World:
     def run_day(self) -> Sample:
         """Returns the quantities of all nodes at the end of the day."""
         for _ in range(VISITS_PER_DAY):
-            self.chance.choice(self.clients).visit(self.visit_count)
+            with sequencing(self.points if self.visit_count % 2 else []):
+                self.chance.choice(self.clients).visit(self.visit_count)
             self.visit_count += 1
             self.let_time_pass(DAY_S // VISITS_PER_DAY)
         if self.chance.random() < RESTARTS_PER_DAY:

@@ -15,6 +15,7 @@ from typing import Any
 KEY = object()
 OK = b"OK"
 # A collection grows to about this many elements, far above the inline size.
+YEAR_S = 365 * 24 * 3600
 ELEMENTS = 600
 
 
@@ -71,7 +72,7 @@ class Model:
 
 @dataclass
 class String(Model):
-    """Edits take it beyond 16 KiB, where it is stored in chunks."""
+    """Beyond 5 KiB, an edit or a renewal stores it in chunks."""
 
     data: bytearray = field(default_factory=bytearray)
     READS = (("GET", KEY),)
@@ -80,16 +81,22 @@ class String(Model):
         offset = chance.randrange(len(self.data) + 2000)
         if len(self.data) > 60000:
             return "SET", KEY, text(chance)
+        if chance.random() < 0.1:
+            return "SET", KEY, chance.randbytes(6000), "EX", YEAR_S
         return chance.choice((
             ("APPEND", KEY, text(chance)), ("STRLEN", KEY), ("BITCOUNT", KEY),
             ("SETRANGE", KEY, offset, text(chance) * 10),
             ("SETBIT", KEY, 8 * offset + 3, chance.randrange(2)),
+            ("GETEX", KEY, "EX", YEAR_S),
             ("GETRANGE", KEY, offset, offset + 3000)))
 
     def get(self) -> bytes | None:
         return bytes(self.data) or None
 
-    def set(self, value: bytes) -> bytes:
+    def getex(self, *_: Any) -> bytes | None:
+        return self.get()
+
+    def set(self, value: bytes, *_: Any) -> bytes:
         self.data = bytearray(value)
         return OK
 

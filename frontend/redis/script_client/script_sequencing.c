@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/base/sync_point.h"
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/loop/loop.h"
 #include "common/protocols/workers/script_batch.h"
@@ -61,7 +62,8 @@ script_sequencing_is_wanted(
 	    (first->defeats > 0 &&
 		now_ms < sequencing->contended_ms + CONTENDED_MS))
 		sequencing->contended_ms = now_ms + CONTENDED_MS;
-	return now_ms < sequencing->contended_ms;
+	return now_ms < sequencing->contended_ms ||
+	    sync_point_skips("local_scripts");
 }
 
 bool

@@ -234,6 +234,10 @@ class Arguments:
     def degrees(self) -> int:
         return self.chance.randrange(20)
 
+    def session(self) -> bytes:
+        """A renewal detaches a string of over 5 KiB."""
+        return self.chance.randbytes(self.chance.choice((5120, 5121, 16384)))
+
     def seconds(self) -> int:
         return 10 ** 6
 

@@ -163,3 +163,12 @@ class Generator:
                 yield Request(context, commands)
             else:
                 yield from map(self.send_alone, commands)
+        yield from self.read_between_writes(family)
+
+    def read_between_writes(self, family: str) -> Iterator[Request]:
+        """The batch answers some of these reads itself, as queries."""
+        for words in (rule.commands[0] for rule in FAMILIES[family]):
+            if b"readonly" in self.flags.get(words[0].lower(), ()):
+                command = self.arguments.draw_command(words, True)
+                if self.is_supported(command):
+                    yield Request("alone", [command], True)

@@ -30,6 +30,7 @@ TEXTS = {
         MSETNX [ many_keys value ]; MSETEX # [ many_keys value ] EX seconds
         SET key value IFEQ|IFNE old; SET key new & DELEX key IFEQ|IFNE old
         SET key new & DELIFEQ key old; DEL|UNLINK|MGET|EXISTS [ many_keys ]
+        SET key session EX seconds & GETEX key EX seconds & EXPIRE key seconds
         SET key count & INCR key & DECR key & INCRBYFLOAT key 0.5
         INCRBY key count; DECRBY key count; GETRANGE key offset -1; GET key
         """,

@@ -103,5 +103,6 @@ class SyncPoints:
     @contextlib.contextmanager
     def skipped(self, name: str) -> Iterator[None]:
         """Within the block, all processes skip what the point guards."""
-        with self._rule(name, 0, SKIP):
+        with self._rule(name, 0, SKIP) as rule:
             yield
+        self.unused.insert(0, rule)

@@ -6,17 +6,19 @@ order of the requests, and a model tells the reply that each must have had.
 """
 
 import collections
+import contextlib
 import hashlib
 import random
 import threading
 import unittest
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from support.clients.resp_client import RespClient, RespError, encode
 from support.nodes.connections import connect, worker_socket
 from support.nodes.metrics import metric
 from support.nodes.node import PATIENCE, Node
+from support.nodes.sync_points import SyncPoints
 from support.polling import poll_until
 
 FRONTENDS = 4
@@ -64,6 +66,15 @@ MIXED = ("finish",) * 7 + ("inspect", "note", "add")
 def count_runs(nodes: Sequence[Node]) -> float:
     return sum(metric(node, "kvstore_script_round_runs_sum") or 0
                for node in nodes)
+
+
+@contextlib.contextmanager
+def sequencing(points: Sequence[SyncPoints]) -> Iterator[None]:
+    """Within the block, scripts go to the sequencer without a conflict."""
+    with contextlib.ExitStack() as stack:
+        for one in points:
+            stack.enter_context(one.skipped("local_scripts"))
+        yield
 
 
 def count_sequenced(nodes: Sequence[Node]) -> float:

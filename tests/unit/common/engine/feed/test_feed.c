@@ -291,6 +291,59 @@ too_much_at_once_is_a_gap(void)
 }
 
 /* A full ring advances while a reader searches for its position. */
+/* Reads up to `count` changes through both feeds, and compares the results. */
+static void
+assert_same_changes(struct feed *feeds[2], uint64_t after, unsigned count)
+{
+	enum feed_result results[2] = {FEED_CHANGE, FEED_CHANGE};
+	struct feed_reader *readers[2] = {NULL, NULL};
+	bool is_open = feed_reader_open(feeds[0], after, &readers[0]);
+
+	CU_ASSERT_EQUAL_FATAL(
+	    feed_reader_open(feeds[1], after, &readers[1]), is_open);
+	while (is_open && count-- > 0 && results[0] == FEED_CHANGE) {
+		struct change changes[2] = {{0}, {0}};
+		uint64_t cursors[2] = {0, 0};
+
+		for (size_t i = 0; i < 2; i++)
+			results[i] = feed_reader_next(
+			    readers[i], &changes[i], &cursors[i]);
+		CU_ASSERT_EQUAL_FATAL(results[0], results[1]);
+		CU_ASSERT_EQUAL_FATAL(cursors[0], cursors[1]);
+		CU_ASSERT_EQUAL_FATAL(changes[0].sequence, changes[1].sequence);
+	}
+	feed_reader_close(readers[0]);
+	feed_reader_close(readers[1]);
+}
+
+/* A feed that was just opened remembers no position. The ring wraps. */
+static void
+remembered_positions_change_no_result(void)
+{
+	struct rng rng = rng_seeded(suite_seed());
+	struct stage stage = open_stage();
+	uint64_t last = 100;
+
+	for (unsigned round = 0; round < 600; round++) {
+		struct feed *feeds[2] = {stage.feed, NULL};
+
+		for (uint64_t i = rng_below(&rng, 100); i > 0; i--) {
+			last += 1 + rng_below(&rng, 2);
+			add(&stage, last, "key", "value");
+			if (rng_below(&rng, 3) == 0)
+				feed_writer_end_group(stage.writer);
+		}
+		publish(&stage, last);
+		ASSERT_OK(feed_open(stage.scratch.path, &feeds[1], &stage.err),
+		    &stage.err);
+		assert_same_changes(feeds,
+		    last - rng_below(&rng, 1 + (last - 100) % 300),
+		    (unsigned)rng_below(&rng, 100));
+		feed_close(feeds[1]);
+	}
+	close_stage(&stage);
+}
+
 static void
 a_place_is_found_while_old_changes_go(void)
 {
@@ -442,6 +495,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(the_feed_of_another_store_is_replaced),
 	    SUITE_CASE(too_much_at_once_is_a_gap),
 	    SUITE_CASE(a_place_is_found_while_old_changes_go),
+	    SUITE_CASE(remembered_positions_change_no_result),
 	    SUITE_CASE(readers_of_any_pace_see_all_or_a_gap),
 	    SUITE_CASE(whatever_is_in_the_ring_harms_no_reader),
 	};
