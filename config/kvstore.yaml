@@ -46,7 +46,8 @@ journal:
   segment_size: 16MiB
 
 storage:
-  # Compression of newly written tables. Values: none, lz4, zstd.
+  # Compression of new tables, except for the newest 512 MiB or more. Values:
+  # none, lz4, zstd.
   compression: none
   # Bytes per second at which the scrub reads tables to find corruption,
   # bypassing the page cache; 0: off.

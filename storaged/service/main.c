@@ -28,6 +28,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
+#include "common/base/sync_point.h"
 #include "common/log/log.h"
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
@@ -56,10 +57,11 @@ read_sync(const char *word)
 static void
 set_compression(struct engine_options *options, const char *word)
 {
+	unsigned first = sync_point_skips("uncompressed_levels") ? 0 : 2;
 	enum compression compression;
 
 	CHECK(compression_find(word, &compression));
-	for (unsigned i = 2; i < ENGINE_LEVEL_COUNT; i++)
+	for (unsigned i = first; i < ENGINE_LEVEL_COUNT; i++)
 		options->compression[i] = compression;
 }
 

@@ -8,6 +8,7 @@ import glob
 import mmap
 import os
 import re
+import unittest
 from collections.abc import Iterator
 
 from support.nodes.node import BUILD, Node, add_variables, alive
@@ -106,3 +107,10 @@ class SyncPoints:
         with self._rule(name, 0, SKIP) as rule:
             yield
         self.unused.insert(0, rule)
+
+
+def compress_all_levels(test: unittest.TestCase, node: Node) -> Node:
+    """Otherwise storage.compression applies only beyond 512 MiB of tables. Call
+    it before the node starts."""
+    test.enterContext(SyncPoints(node).skipped("uncompressed_levels"))
+    return node
