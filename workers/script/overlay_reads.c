@@ -5,10 +5,10 @@
 #include "workers/script/overlay_private.h"
 #include "workers/script/script_watchdog.h"
 
-/* A page of a scan: the snapshot's keys, merged with the written ones. */
 /* Beyond this ratio, RANDOMKEY neglects the keys that its script has added. */
 #define SCANNED_PER_WRITTEN_KEY_MAX 64U
 
+/* A page of a scan: the snapshot's keys, merged with the written ones. */
 struct page {
 	struct overlay *overlay;
 	unsigned database;
