@@ -12,6 +12,8 @@ COMMAND_COST = 16 * ARGUMENT_COST
 # Lua's unpack() returns fewer than 8,000 values, in Redis too.
 LUA_ARGUMENTS_MAX = 7900
 IDLE_WRITE = ["DEL", "absent"]
+# In a cluster, this read waits for the leader on behalf of its whole pipeline.
+IDLE_READ = ["EXISTS", "absent"]
 SCRIPT = """
 local replies, at = {}, 1
 while at <= #ARGV do
@@ -60,7 +62,7 @@ class Request(NamedTuple):
                                           for word in (len(command), *command))
                      ]]
         if self.is_between_writes:
-            return [IDLE_WRITE, *self.commands, IDLE_WRITE]
+            return [IDLE_READ, IDLE_WRITE, *self.commands, IDLE_WRITE]
         return self.commands
 
     def send(self, client: RespClient) -> list | RespError:
@@ -78,7 +80,7 @@ class Request(NamedTuple):
                     return reply
                 errors.append(reply)
         if self.context == "alone":
-            return [replies[self.is_between_writes]]
+            return [replies[2 if self.is_between_writes else 0]]
         return errors[0] if isinstance(reply, RespError) else reply
 
 
