@@ -216,12 +216,17 @@ static enum answer
 run_once(struct resp *resp, struct request *request, bool may_be_cold)
 {
 	struct cold_reads *cold = resp->tcp->front->cold;
+	struct tcp_store *store = &resp->tcp->store;
+	const struct tcp_store saved = *store;
 	enum answer answer;
 
 	if (may_be_cold && resp_can_offload(resp->session))
 		return ANSWER_WRITES;
 	cold_reads_let_wait(cold, true);
+	/* A prefetch also touches pages that the probed lookups do not need. */
+	store->prefetch = NULL;
 	answer = run_commands(resp, request);
+	store->prefetch = saved.prefetch;
 	cold_reads_let_wait(cold, false);
 	return answer;
 }
