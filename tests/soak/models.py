@@ -14,8 +14,8 @@ from typing import Any
 
 KEY = object()
 OK = b"OK"
-# A collection grows to about this many elements, far above the inline size.
 YEAR_S = 365 * 24 * 3600
+# A collection grows to about this many elements, far above the inline size.
 ELEMENTS = 600
 
 
