@@ -326,6 +326,7 @@ overlay_begin(struct overlay *overlay, uint32_t client)
 	overlay->keeps_commands[script] = false;
 	overlay->clients[script] = client;
 	overlay->taken_bytes = 0;
+	overlay->reads_directly = false;
 	/* The client's last script is usually the previous one. */
 	for (uint32_t i = script; i > 0; i--)
 		if (overlay->clients[i - 1] == client) {

@@ -63,6 +63,12 @@ bool overlay_continue(struct overlay *overlay, uint64_t now_ms) MUST_CHECK;
 void overlay_begin(struct overlay *overlay, uint32_t client);
 
 /*
+ * The current script only reads, and no write precedes it in the overlay. Its
+ * lookups are then not recorded, so the limits on keys do not apply.
+ */
+void overlay_read_directly(struct overlay *overlay);
+
+/*
  * Commits the current script's set as its commands instead of its final values,
  * so that the change feed names the commands.
  */

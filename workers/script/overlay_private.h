@@ -121,6 +121,7 @@ struct overlay {
 	bool is_disk_short;
 	bool has_additions; /* more than removals; known on a short disk */
 	bool has_events;
+	bool reads_directly; /* overlay_read_directly() */
 	bool is_kept; /* for overlay_continue() */
 	uint32_t place; /* the number of rounds that this one continues */
 	uint64_t taken_bytes; /* overlay_taken_bytes() */

@@ -85,6 +85,12 @@ overlay_get_used(struct overlay *overlay, struct overlay_key *key,
 	return STATUS_OK;
 }
 
+void
+overlay_read_directly(struct overlay *overlay)
+{
+	overlay->reads_directly = true;
+}
+
 enum status
 overlay_get(struct overlay *overlay, unsigned database, struct slice name,
     struct tcp_entry *out, bool *found, struct error *err)
@@ -93,6 +99,9 @@ overlay_get(struct overlay *overlay, unsigned database, struct slice name,
 
 	if (database == ELEMENTS_DATABASE)
 		return get_part(overlay, name, out, found, err);
+	if (overlay->reads_directly)
+		return overlay->snapshot.get(
+		    overlay->snapshot.context, database, name, out, found, err);
 	if (overlay_check_size(overlay, 0, err) != STATUS_OK)
 		return err->code;
 	key = overlay_use(overlay, database, name);

@@ -349,6 +349,9 @@ run_queued(struct script_round *round, const struct script_request *multi,
 
 	script_watchdog_set_exempt(
 	    !multi->is_command && is_valid && is_untimed(&call));
+	if (multi->is_command && round->is_alone && round->count == 0 &&
+	    (flags & (CMD_READONLY | CMD_SCRIPT)) == CMD_READONLY)
+		overlay_read_directly(round->overlay);
 	if ((flags & CMD_SCRIPT) != 0)
 		return run_queued_script(round, multi, client, &call, number);
 	if (kind == KIND_SCRIPT_FLUSH) {
