@@ -19,6 +19,9 @@
 
 #define MEMBERS_MAX 16
 
+/* A new leader may take this long to connect to all members. */
+#define CONNECT_MS 1000
+
 /* Whether the cluster serves on without another node */
 
 /*
@@ -103,6 +106,7 @@ check_workers(
 static json_t *
 await_all(const struct kvctl *kvctl, const json_t *awaited, struct error *err)
 {
+	uint64_t connected_ms = moment_ms() + CONNECT_MS;
 	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
 
 	for (;;) {
@@ -116,6 +120,8 @@ await_all(const struct kvctl *kvctl, const json_t *awaited, struct error *err)
 		if (found == STATUS_OK)
 			return status;
 		json_decref(status);
+		if (found == STATUS_CONFLICT && moment_ms() < connected_ms)
+			found = STATUS_BUSY;
 		if (found != STATUS_BUSY || moment_ms() >= end_ms)
 			return NULL;
 		sleep_ms(CLUSTER_POLL_MS);
