@@ -27,7 +27,7 @@
 #define COLD_THREADS 32u
 /* After this many waits without progress, a request's lookups may block. */
 #define COLD_WAITS_MAX 16u
-/* cold_reads_await_window() allows so many more, and reads up to so much. */
+/* The limits of cold_reads_await_window(): its waits, and their size. */
 #define COLD_WINDOWS_MAX 32U
 #define COLD_WINDOW_BYTES_MAX (4U << 20U)
 
