@@ -235,8 +235,8 @@ run_scan(struct fixture *fixture)
 	CU_ASSERT_EQUAL(RUN("scan", "--limit", "0"), EXIT_DONE);
 	EXPECT_OUT("");
 	CU_ASSERT_EQUAL(RUN("scan", "--limit", "x"), EXIT_MISUSED);
-	CU_ASSERT_EQUAL(
-	    RUN("scan", "--prefix", "a", "--end", "b"), EXIT_MISUSED);
+	CU_ASSERT_EQUAL(RUN("scan", "--prefix", "a", "--end", "a"), EXIT_DONE);
+	EXPECT_OUT("");
 }
 
 static void
