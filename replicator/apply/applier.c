@@ -26,6 +26,9 @@
 #define LULL_MS 10
 #define LULL_BYTES_MAX (REQUEST_BYTES / 4)
 
+/* Longer than the interval at which a frontend with watchers sends reads. */
+#define READER_MS 1000
+
 /* How long until storaged is asked again: it has no room, or cannot read. */
 #define HOLD_MS 20
 #define TROUBLE_MS 1000
@@ -71,6 +74,7 @@ struct applier {
 	struct loop_timer *lull;
 	struct loop_timer *absence; /* runs while storaged restarts */
 	uint64_t sent_ms; /* when the last message went */
+	uint64_t reader_until_ms; /* see applier_note_reader() */
 	struct wait_list waits; /* for what is not applied */
 	struct buffer request; /* in flight, or the last one */
 	uint64_t sent_index; /* of the last entry in it */
@@ -168,6 +172,12 @@ applier_wake(struct applier *applier)
 {
 	if (applier->state == APPLIER_IDLE)
 		loop_defer(applier->loop, &applier->work);
+}
+
+void
+applier_note_reader(struct applier *applier)
+{
+	applier->reader_until_ms = loop_now_ms(applier->loop) + READER_MS;
 }
 
 void
@@ -311,6 +321,7 @@ is_lull(struct applier *applier)
 	uint64_t now_ms = loop_now_ms(applier->loop);
 
 	if (now_ms >= applier->sent_ms + LULL_MS ||
+	    now_ms < applier->reader_until_ms ||
 	    buffer_size(&applier->request) > LULL_BYTES_MAX ||
 	    !TAILQ_EMPTY(&applier->waits) ||
 	    writes_count(applier->writes) > 0 ||

@@ -61,6 +61,9 @@ void applier_set_audit(struct applier *applier,
 /* There is more in the log: storaged gets it soon, or at once if awaited. */
 void applier_wake(struct applier *applier);
 
+/* A frontend reads or watches. For a second, new entries are not delayed. */
+void applier_note_reader(struct applier *applier);
+
 /* Who waits until storaged has applied all up to `index`; stays in place. */
 struct applied_wait {
 	uint64_t index;

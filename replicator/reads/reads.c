@@ -170,6 +170,7 @@ reads_add(
 
 	while (read->request != NULL)
 		CHECK(++read < reads->all + IPC_REQUESTS_MAX);
+	applier_note_reader(reads->options.applier);
 	read->request = request;
 	read->wait.index = 0;
 	read->due_ms = loop_now_ms(reads->loop) + reads->options.wait_ms;

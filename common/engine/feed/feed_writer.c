@@ -18,8 +18,11 @@
 /* Keep writing for this long after the last listener, which may reconnect. */
 #define LINGER_MS 60000u
 
-/* More wakes than that cost more than they gain: feed_wait() knows of it. */
-#define WAKE_MS 1u
+/*
+ * Readers are woken for the first publication of each millisecond, and for this
+ * many further changes. The rest share a later wakeup: see feed_wait().
+ */
+#define PROMPT_CHANGES_PER_MS 8u
 
 struct feed_writer {
 	struct file *file;
@@ -35,6 +38,7 @@ struct feed_writer {
 	bool is_torn;
 	uint64_t heard_ms; /* when there last was a listener */
 	uint64_t woken_ms;
+	uint64_t woken_sequence; /* at the first wakeup of that millisecond */
 	uint8_t record[FEED_RECORD_BYTES_MAX + 8];
 };
 
@@ -383,9 +387,12 @@ static void
 wake(struct feed_writer *writer, uint64_t now_ms)
 {
 	atomic_fetch_add(&writer->page->wake, 1);
-	if (now_ms < writer->woken_ms + WAKE_MS)
+	if (now_ms != writer->woken_ms) {
+		writer->woken_ms = now_ms;
+		writer->woken_sequence = writer->sequence;
+	}
+	if (writer->sequence > writer->woken_sequence + PROMPT_CHANGES_PER_MS)
 		return;
-	writer->woken_ms = now_ms;
 	(void)syscall(
 	    SYS_futex, &writer->page->wake, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
 }

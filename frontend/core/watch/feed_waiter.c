@@ -8,7 +8,6 @@
 #include "common/base/mem.h"
 #include "common/engine/feed/feed_reader.h"
 #include "common/loop/loop.h"
-#include "common/os/sleep.h"
 
 /* Owned and freed by the thread. */
 struct feed_waiter {
@@ -38,11 +37,9 @@ waiter_main(void *argument)
 	uint32_t seen = 0;
 
 	(void)pthread_setname_np(pthread_self(), "feed");
-	do {
-		/* Changes that arrive meanwhile share one wakeup. */
-		sleep_ms(FEED_POLL_MS);
+	do
 		feed_wait(waiter->feed, &seen);
-	} while (tell(waiter));
+	while (tell(waiter));
 	feed_close(waiter->feed);
 	CHECK(pthread_mutex_destroy(&waiter->mutex) == 0);
 	mem_free(waiter);

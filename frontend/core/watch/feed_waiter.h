@@ -3,13 +3,9 @@
  *
  * A wait takes up to a second, and cannot be interrupted. So closing the waiter
  * does not join the thread, which owns all that it needs and exits soon after.
- *
- * Limits     Wakeups are at least FEED_POLL_MS apart.
  */
 #ifndef FRONTEND_CORE_WATCH_FEED_WAITER_H
 #define FRONTEND_CORE_WATCH_FEED_WAITER_H
-
-#define FEED_POLL_MS 1u
 
 struct feed;
 struct feed_waiter;
