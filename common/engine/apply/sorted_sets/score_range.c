@@ -1,11 +1,10 @@
 #include "common/engine/apply/sorted_sets/score_range.h"
 
-#include <stdlib.h>
-
 #include "common/base/arena_mark.h"
 #include "common/base/limits.h"
 #include "common/engine/types/sorted_set.h"
 #include "common/engine/apply/hashes/bucket_merge.h"
+#include "common/engine/apply/hashes/bucket_order.h"
 #include "common/engine/apply/hashes/bucket_resize.h"
 #include "common/engine/apply/sorted_sets/member_scores.h"
 
@@ -49,15 +48,6 @@ copy_bound(struct score_bound *bound, const struct element *element,
 	    slice_of(bound->bytes, SCORE_BYTES)};
 }
 
-static int
-compare_numbers(const void *a, const void *b)
-{
-	uint32_t x = *(const uint32_t *)a;
-	uint32_t y = *(const uint32_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 /* Sorts the buckets, and drops duplicates. */
 static void
 sort_buckets(struct score_range *range)
@@ -66,10 +56,10 @@ sort_buckets(struct score_range *range)
 
 	if (range->bucket_count < 2)
 		return;
-	qsort(range->buckets, range->bucket_count, sizeof(*range->buckets),
-	    compare_numbers);
+	bucket_order_sort(range->buckets, range->bucket_count);
 	for (uint32_t i = 1; i < range->bucket_count; i++)
-		if (range->buckets[i] != range->buckets[count - 1])
+		if (range->buckets[i].bucket !=
+		    range->buckets[count - 1].bucket)
 			range->buckets[count++] = range->buckets[i];
 	range->bucket_count = count;
 }
@@ -88,7 +78,8 @@ add_bucket(struct score_range *range, struct slice member)
 			return;
 		}
 	}
-	range->buckets[range->bucket_count++] = large_bucket_of(large, member);
+	range->buckets[range->bucket_count++] =
+	    (struct bucket_place){.bucket = large_bucket_of(large, member)};
 }
 
 void
@@ -145,8 +136,8 @@ score_range_remove(struct score_range *range, struct error *err)
 	if (range->buckets == NULL)
 		return ordered_refuse(value, ELEMENTS_UNKNOWN_FORM);
 	for (uint32_t i = 0; i < range->bucket_count; i++) {
-		if (filter_bucket(range, &hash, range->buckets[i], err) !=
-		    STATUS_OK)
+		if (filter_bucket(range, &hash, range->buckets[i].bucket,
+			err) != STATUS_OK)
 			return err->code;
 		arena_rewind(value->step->memory, &mark);
 	}

@@ -15,6 +15,8 @@
 
 #include "common/engine/apply/collections/ordered_value.h"
 
+struct bucket_place;
+
 /* A copy of an element, in memory that the next copy uses again. */
 struct score_bound {
 	struct element element;
@@ -26,7 +28,7 @@ struct score_range {
 	struct ordered *value;
 	struct score_bound first;
 	struct score_bound last;
-	uint32_t *buckets; /* NULL: no more are collected */
+	struct bucket_place *buckets; /* NULL: no more are collected */
 	uint32_t bucket_count;
 	uint32_t bucket_capacity;
 };
