@@ -105,6 +105,10 @@ resp_joins_transactions(const struct resp *resp, const struct request *request)
 
 	if (request->class == REQUEST_READ && resp_is_for_scripts(command))
 		return fits_worker_reply(resp);
+	/* SCRIPT LOAD. */
+	if (request->class == REQUEST_READ &&
+	    (command->flags & CMD_SCRIPT) != 0)
+		return true;
 	if (request->size == request->input.size || resp->client.is_subscriber)
 		return false;
 	if (transaction != NULL)
