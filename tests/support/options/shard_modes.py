@@ -55,7 +55,8 @@ class Stores(Fixture):
             found.append((
                 [(row["shard"], row["state"], row["slot_count"])
                  for row in status.get("shards", [])],
-                len(status.get("moves", []))))
+                sum(move["stage"] not in ("cancelling", "purging")
+                    for move in status.get("moves", []))))
         return found
 
 
