@@ -9,7 +9,7 @@ import struct
 from collections.abc import Iterator
 
 from support.clients.binary_client import BinaryClient
-from support.clients.http_client import HttpClient
+from support.clients.http_client import HttpClient, HttpError
 from support.clients.http_watch import Watch
 from support.clients.resp_client import RespClient, RespError, connect, encode
 from support.nodes.node import PATIENCE, Node
@@ -144,11 +144,16 @@ class Clients:
 
     def is_served(self) -> bool:
         """A jump may cause an election, and makes the last contact with the
-        leader seem too old for a login."""
+        leader seem too old for a login or a watch."""
         try:
             with self.open(user=("probe", "secret")) as client:
                 client.call("SET", "probe", 1)
+            Watch(self.addresses["http"], "probe").close()
             return True
+        except HttpError as error:
+            if error.status != 503:
+                raise
+            return False
         except RespError as error:
             if not str(error).startswith(("LOADING ", "UNKNOWN ")):
                 raise
