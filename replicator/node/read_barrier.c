@@ -99,7 +99,9 @@ send_round(struct read_barrier *barrier, const struct read_barrier_view *view)
 	for (size_t i = 0; i < barrier->voters.count; i++) {
 		const struct server *server = &barrier->voters.servers[i];
 
-		if (server->role == SERVER_VOTER && !barrier->has_confirmed[i])
+		if (server->role == SERVER_VOTER &&
+		    !barrier->has_confirmed[i] &&
+		    (!barrier->is_narrow || barrier->was_quick[i]))
 			barrier->host.send(
 			    barrier->host.context, server->id, &message);
 	}
@@ -115,10 +117,22 @@ begin_round(struct read_barrier *barrier, const struct read_barrier_view *view)
 	barrier->round_term = view->term;
 	barrier->round_index = view->commit_index;
 	barrier->voters = *view->configuration;
-	for (size_t i = 0; i < barrier->voters.count; i++)
+	barrier->is_narrow = view->now_ms < barrier->narrow_until_ms;
+	if (!barrier->is_narrow)
+		barrier->narrow_until_ms = view->now_ms + barrier->repeat_ms;
+	for (size_t i = 0; i < barrier->voters.count; i++) {
+		barrier->was_quick[i] = barrier->has_confirmed[i];
 		barrier->has_confirmed[i] =
 		    barrier->voters.servers[i].id == view->self;
+	}
 	send_round(barrier, view);
+}
+
+static uint64_t
+round_due_ms(const struct read_barrier *barrier)
+{
+	return barrier->round_ms +
+	    (barrier->is_narrow ? READ_NARROW_MS : barrier->repeat_ms);
 }
 
 static bool
@@ -187,7 +201,8 @@ lead(struct read_barrier *barrier, const struct read_barrier_view *view)
 		if (has_majority(barrier))
 			answer_round(barrier, view);
 	} else if (barrier->current.count > 0 &&
-	    view->now_ms >= barrier->round_ms + barrier->repeat_ms) {
+	    view->now_ms >= round_due_ms(barrier)) {
+		barrier->is_narrow = false;
 		send_round(barrier, view);
 	}
 }
@@ -314,7 +329,6 @@ read_barrier_due_ms(const struct read_barrier *barrier)
 	if (gathering != NULL)
 		due_ms = u64_min(due_ms, gathering->due_ms);
 	if (barrier->current.count > 0)
-		due_ms =
-		    u64_min(due_ms, barrier->round_ms + barrier->repeat_ms);
+		due_ms = u64_min(due_ms, round_due_ms(barrier));
 	return due_ms;
 }

@@ -10,6 +10,10 @@
  * answered began before. Where a lease is enough for all that share a
  * question, a leader that has one answers at once.
  *
+ * A *narrow* round asks only the voters that confirmed the previous one, and
+ * the others after READ_NARROW_MS. One round in each repeat_ms asks all at
+ * once, and so finds the fastest.
+ *
  * Ownership  A read belongs to who asks, and stays in place until answered.
  * Threads    Pure.
  * Limits     READ_QUESTIONS_MAX servers whose questions are kept.
@@ -27,6 +31,7 @@
 #include "replicator/protocol/read_message.h"
 
 #define READ_QUESTIONS_MAX CONFIGURATION_SERVERS_MAX
+#define READ_NARROW_MS 5
 
 struct read_request {
 	/*
@@ -95,6 +100,9 @@ struct read_barrier {
 	uint64_t round_ms; /* when it was last sent */
 	struct configuration voters; /* of the round */
 	bool has_confirmed[CONFIGURATION_SERVERS_MAX]; /* by place in it */
+	bool was_quick[CONFIGURATION_SERVERS_MAX]; /* in the previous round */
+	bool is_narrow;
+	uint64_t narrow_until_ms;
 };
 
 /*

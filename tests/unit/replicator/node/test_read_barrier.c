@@ -211,6 +211,7 @@ reads_of_one_turn_share_a_question(void)
 	stage_init(&stage, SERVERS);
 	begin(&stage, 2, &readers[0]);
 	run(&stage);
+	pass(&stage, REPEAT_MS);
 	sent = stage.sent;
 	for (size_t i = 0; i < 20; i++)
 		begin(&stage, 2, &readers[i]);
@@ -273,6 +274,46 @@ majority_is_of_the_voters(void)
 	stage.is_cut[2] = false;
 	pass(&stage, 50);
 	expect(&reader, STATUS_OK, 10);
+}
+
+/* Reads at the leader, and returns the number of messages for that. */
+static unsigned
+count_messages(struct stage *stage)
+{
+	unsigned before = stage->sent;
+	struct reader reader;
+
+	begin(stage, 1, &reader);
+	run(stage);
+	CU_ASSERT_EQUAL_FATAL(reader.answers, 1);
+	return stage->sent - before;
+}
+
+static void
+frequent_rounds_ask_only_a_majority(void)
+{
+	struct stage stage;
+	struct reader reader;
+
+	stage_init(&stage, SERVERS);
+	CU_ASSERT_EQUAL(count_messages(&stage), 4);
+	CU_ASSERT_EQUAL(count_messages(&stage), 2);
+
+	/* The silence of that voter delays one read. */
+	stage.is_cut[2] = true;
+	begin(&stage, 1, &reader);
+	run(&stage);
+	CU_ASSERT_EQUAL(reader.answers, 0);
+	CU_ASSERT_EQUAL(read_barrier_due_ms(&stage.sides[1].barrier),
+	    stage.sides[1].view.now_ms + READ_NARROW_MS);
+	pass(&stage, READ_NARROW_MS);
+	CU_ASSERT_EQUAL_FATAL(reader.answers, 1);
+	CU_ASSERT_EQUAL(reader.status, STATUS_OK);
+	CU_ASSERT_EQUAL(count_messages(&stage), 2);
+
+	stage.is_cut[2] = false;
+	pass(&stage, REPEAT_MS);
+	CU_ASSERT_EQUAL(count_messages(&stage), 4);
 }
 
 static void
@@ -494,6 +535,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(read_that_comes_during_a_round_waits_for_the_next),
 	    SUITE_CASE(only_voter_answers_itself),
 	    SUITE_CASE(majority_is_of_the_voters),
+	    SUITE_CASE(frequent_rounds_ask_only_a_majority),
 	    SUITE_CASE(what_is_lost_is_sent_again),
 	    SUITE_CASE(without_a_majority_it_is_not_known),
 	    SUITE_CASE(leader_of_the_past_answers_nobody),
