@@ -30,6 +30,8 @@
 #include "storaged/tree/tree.h"
 #include "storaged/usage/usage.h"
 
+#define THROTTLED_MS_MIN 1000
+
 #define TICK_MS 100
 
 /* With less room before the soft limit, removed tables are freed at once. */
@@ -67,6 +69,9 @@ struct engine {
 	uint64_t next_tick_ms; /* the latest: see engine_is_due() */
 	uint64_t next_ground_ms;
 	struct error failure; /* not OK once the engine has ended */
+	bool is_throttled;
+	uint64_t throttled_ms; /* since when */
+	struct log_slow_limiter throttle_reports;
 };
 
 /* Notes the failure that ends the engine and returns it. */
@@ -288,6 +293,26 @@ check_ground(struct engine *engine, uint64_t now_ms, struct error *err)
 	    "%s was removed while it was in use", path);
 }
 
+/* Logs for how long writes were held back, once they are not any more. */
+static void
+track_throttling(struct engine *engine, bool is_throttled)
+{
+	uint64_t now_ms = clock_monotonic_ms(engine->config.options.clock);
+	uint64_t duration_ms = now_ms - engine->throttled_ms;
+	uint64_t suppressed;
+
+	if (is_throttled)
+		engine->throttled_ms = now_ms;
+	else if (duration_ms >= THROTTLED_MS_MIN &&
+	    log_slow_limiter_pass(
+		&engine->throttle_reports, now_ms, duration_ms, &suppressed))
+		log_event(LOG_WARN, "writes_throttled",
+		    "duration_ms=%" PRIu64 " suppressed=%" PRIu64
+		    " text=\"flushes or compaction had fallen behind\"",
+		    duration_ms, suppressed);
+	engine->is_throttled = is_throttled;
+}
+
 /* Publishes to readers and clients whether and how writes are accepted. */
 static void
 publish_write_state(struct engine *engine)
@@ -295,6 +320,7 @@ publish_write_state(struct engine *engine)
 	struct admission_load load = scheduler_load(engine->scheduler);
 	enum space_state space = disk_space_state(engine->space);
 	uint32_t delay_us = admission_delay_us(&load);
+	bool is_throttled = delay_us > 0 || admission_refuses(&load);
 	enum control_write_state state = CONTROL_WRITES_OK;
 
 	if (!tree_is_live(engine->tree))
@@ -307,6 +333,8 @@ publish_write_state(struct engine *engine)
 		state = CONTROL_WRITES_DELETES_ONLY;
 	else if (delay_us > 0)
 		state = CONTROL_WRITES_DELAYED;
+	if (is_throttled != engine->is_throttled)
+		track_throttling(engine, is_throttled);
 	control_set_write_state(tree_control(engine->tree), state,
 	    state == CONTROL_WRITES_DELAYED ? delay_us : 0);
 	control_set_space(

@@ -1,6 +1,7 @@
 #include "common/ipc/ipc_server.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <inttypes.h>
 #include <stdbool.h>
 #include <string.h>
@@ -18,6 +19,7 @@
 #include "common/ipc/sp_connection.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
+#include "common/os/host.h"
 #include "common/os/process_rank.h"
 #include "common/os/random.h"
 
@@ -40,6 +42,7 @@ struct ipc_client_connection {
 	struct ipc_server *server;
 	struct sp_connection *connection;
 	pid_t pid; /* 0: not known */
+	unsigned uid;
 	bool is_reader; /* it connects only after it has taken its rank */
 	bool may_do_all; /* known to; else it is to be found out */
 	unsigned taken_count; /* its unanswered requests */
@@ -339,6 +342,7 @@ client_add(struct ipc_server *server, int fd)
 	options.context = client;
 	client->server = server;
 	client->pid = pid;
+	client->uid = host_peer_uid(fd);
 	client->is_reader = process_rank_is_reader(pid);
 	client->connection = sp_connection_create(server->loop, fd, &options);
 	TAILQ_INSERT_TAIL(&server->clients, client, link);
@@ -401,6 +405,12 @@ ipc_request_reply(
 	release(request);
 	if (client != NULL && --client->taken_count == REQUESTS_OF_ONE_MAX - 1)
 		sp_connection_resume(client->connection);
+}
+
+unsigned
+ipc_request_uid(const struct ipc_request *request)
+{
+	return request->from != NULL ? request->from->uid : UINT_MAX;
 }
 
 struct ipc_server *

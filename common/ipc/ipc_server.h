@@ -52,6 +52,9 @@ ipc_server_create(struct loop *loop, const struct ipc_server_options *options,
 void ipc_request_reply(
     struct ipc_request *request, enum status status, struct slice payload);
 
+/* Returns the system user of its client; UINT_MAX if that is gone. */
+unsigned ipc_request_uid(const struct ipc_request *request);
+
 struct ipc_server *ipc_request_server(const struct ipc_request *request);
 
 /*

@@ -14,6 +14,7 @@
 #include "common/base/check.h"
 #include "common/log/log_pairs.h"
 
+#define SLOW_INTERVAL_MS 10000
 /* "2026-03-01T09:30:00.125Z " */
 #define LOG_HEAD_BYTES_MAX 48
 
@@ -202,5 +203,18 @@ log_limiter_pass(
 	*suppressed = limiter->suppressed;
 	limiter->suppressed = 0;
 	limiter->next_ms = now_ms + limiter->interval_ms;
+	return true;
+}
+
+bool
+log_slow_limiter_pass(struct log_slow_limiter *slow, uint64_t now_ms,
+    uint64_t duration_ms, uint64_t *suppressed)
+{
+	slow->limiter.interval_ms = SLOW_INTERVAL_MS;
+	if (duration_ms > 2 * slow->logged_ms)
+		slow->limiter.next_ms = 0;
+	if (!log_limiter_pass(&slow->limiter, now_ms, suppressed))
+		return false;
+	slow->logged_ms = duration_ms;
 	return true;
 }

@@ -8,7 +8,8 @@
  * line begins with its priority instead, "<6>level=info ...".
  *
  * error: a person must act; warn: handled but degraded; info: lifecycle;
- * debug: the rest. Users' values never appear, and keys only in crash_loop.
+ * debug: the rest. Users' values never appear. Keys appear only in crash_loop,
+ * and the first segment of a prefix in prefix_delete.
  *
  * Nobody waits for a stderr that does not block, as all processes of a node
  * have it (supervisor/output/log_relay.h): lines that do not fit are dropped,
@@ -71,5 +72,18 @@ struct log_limiter {
  */
 bool log_limiter_pass(
     struct log_limiter *limiter, uint64_t now_ms, uint64_t *suppressed);
+
+/* Zeroed at first. Limits the reports of one kind of slow operation. */
+struct log_slow_limiter {
+	struct log_limiter limiter;
+	uint64_t logged_ms; /* the duration in the last report */
+};
+
+/*
+ * Like log_limiter_pass(), for one report in 10 s. A duration of twice the last
+ * reported one passes sooner, so a short event does not hide a long one.
+ */
+bool log_slow_limiter_pass(struct log_slow_limiter *slow, uint64_t now_ms,
+    uint64_t duration_ms, uint64_t *suppressed);
 
 #endif

@@ -53,6 +53,16 @@ host_local_port(int fd)
 	return 0;
 }
 
+unsigned
+host_peer_uid(int fd)
+{
+	struct ucred peer = {.uid = (uid_t)-1};
+	socklen_t size = sizeof(peer);
+
+	(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size);
+	return peer.uid;
+}
+
 bool
 host_is_wildcard(const char *host)
 {

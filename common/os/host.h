@@ -28,6 +28,12 @@ host_split(const char *text, char *host, size_t size_max, const char **port);
 /* Returns the port that a socket is bound to; 0 if `fd` is not a TCP socket. */
 uint16_t host_local_port(int fd);
 
+/* Returns the system user at the other end of a UNIX socket, or UINT_MAX. */
+unsigned host_peer_uid(int fd);
+
+/* How the log names such a peer. */
+#define HOST_UID_FORMAT "uid:%u"
+
 /* Returns true for a host that means all addresses, such as "" or "::". */
 bool host_is_wildcard(const char *host);
 

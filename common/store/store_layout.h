@@ -19,6 +19,7 @@
 #define STORE_RESTORING_NAME "restoring" /* until it has all its parts */
 #define STORE_REWOUND_NAME "rewound" /* until its sequence has jumped */
 #define STORE_RUNTIME_NAME "runtime" /* once a server has run there */
+#define STORE_SETTINGS_NAME "last-settings" /* supervisor/FORMAT.md */
 #define STORE_UNUSED_NAME "unused" /* until the store was first opened */
 /* With each file, the first write enables the rules of that release. */
 #define STORE_CREATED_0_6_NAME "created-by-0.6"

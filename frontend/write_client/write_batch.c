@@ -122,6 +122,7 @@ split(struct write_batch *batch, size_t first, size_t done,
 	batch_builder_add_groups(&rest->builder, &decoded,
 	    (uint32_t)(batch->group_count + done), decoded.group_count);
 	rest->size_bytes = batch_builder_commands_bytes(&rest->builder);
+	rest->queued_ms = batch->queued_ms;
 	rest->deadline_ms = batch->deadline_ms;
 	batch->size_bytes -= rest->size_bytes;
 }

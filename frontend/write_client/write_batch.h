@@ -45,6 +45,7 @@ struct write_batch {
 	struct write_part *begun;
 	size_t token_capacity;
 	size_t size_bytes; /* its commands' */
+	uint64_t queued_ms;
 	uint64_t deadline_ms; /* for its results */
 	uint64_t number; /* 0: not sent yet */
 	uint32_t

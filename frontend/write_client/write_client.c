@@ -13,6 +13,7 @@
 
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
+#include "common/base/failure_timeout.h"
 #include "common/base/limits.h"
 #include "common/base/mem.h"
 #include "common/engine/command/fence.h"
@@ -26,6 +27,8 @@
 #include "frontend/write_client/write_batch.h"
 #include "frontend/write_client/write_client_state.h"
 #include "frontend/write_client/write_screen.h"
+
+#define STALLED_WRITE_MS failure_timeout(SILENCE_OF_WORKER, 1000)
 
 /* How long until a sink that refused is asked again. */
 #define HOLD_MS 20
@@ -355,8 +358,8 @@ static void
 enqueue(struct write_client *client, struct write_batch *batch)
 {
 	batch->place = ++client->last_place;
-	batch->deadline_ms =
-	    loop_now_ms(client->loop) + client->options.wait_ms;
+	batch->queued_ms = loop_now_ms(client->loop);
+	batch->deadline_ms = batch->queued_ms + client->options.wait_ms;
 	client->draft = NULL;
 	TAILQ_INSERT_TAIL(&client->queue, batch, link);
 	if (!loop_timer_is_running(client->deadline))
@@ -978,6 +981,24 @@ on_batch_reply(
 }
 
 static void
+log_if_stalled(struct write_client *client)
+{
+	const struct write_batch *batch = TAILQ_FIRST(&client->queue);
+	uint64_t now_ms = loop_now_ms(client->loop);
+	uint64_t duration_ms = batch != NULL ? now_ms - batch->queued_ms : 0;
+	uint64_t suppressed;
+
+	if (duration_ms >= STALLED_WRITE_MS &&
+	    log_slow_limiter_pass(
+		&client->stalls, now_ms, duration_ms, &suppressed))
+		log_event(LOG_WARN, "writes_stalled",
+		    "duration_ms=%" PRIu64 " suppressed=%" PRIu64
+		    " text=\"a batch has waited for the disk, compaction or "
+		    "the cluster\"",
+		    duration_ms, suppressed);
+}
+
+static void
 on_reply(void *context, enum status status, struct slice payload)
 {
 	struct write_client *client = context;
@@ -991,6 +1012,7 @@ on_reply(void *context, enum status status, struct slice payload)
 	}
 	metrics_observe(
 	    METRIC_GATE_ROUND_SECONDS, 0, 0, now_ns - client->gather.sent_ns);
+	log_if_stalled(client);
 	on_batch_reply(client, status, payload);
 	if (client->sibling != NULL)
 		loop_defer(client->loop, &client->sibling->work);

@@ -6,6 +6,7 @@
 #ifndef FRONTEND_WRITE_CLIENT_WRITE_CLIENT_STATE_H
 #define FRONTEND_WRITE_CLIENT_WRITE_CLIENT_STATE_H
 
+#include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "frontend/write_client/gather.h"
 #include "frontend/write_client/write_batch.h"
@@ -66,6 +67,7 @@ struct write_client {
 	uint64_t away_since_ms;
 	bool has_lost_sink; /* at any time */
 	struct error refusal; /* why it holds; OK after an answer */
+	struct log_slow_limiter stalls;
 };
 
 #endif

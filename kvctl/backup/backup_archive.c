@@ -28,10 +28,7 @@ backup_archive_decode_entry(
 	if (entry_record_decode(record, &out->index, &entry, err) != STATUS_OK)
 		return err->code;
 	out->term = entry.term;
-	out->bundle = entry.kind == LOG_ENTRY_COMMANDS && entry.data.size > 0 &&
-		entry.data.data[0] != LOG_AUDIT_MARK
-	    ? entry.data
-	    : SLICE_EMPTY;
+	out->bundle = log_entry_has_bundle(&entry) ? entry.data : SLICE_EMPTY;
 	return STATUS_OK;
 }
 

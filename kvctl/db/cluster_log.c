@@ -82,8 +82,7 @@ replay_entry(void *context, uint64_t index, const struct log_entry *entry,
     struct error *err)
 {
 	struct replay *replay = context;
-	bool has_bundle = entry->kind == LOG_ENTRY_COMMANDS &&
-	    entry->data.size > 0 && entry->data.data[0] != LOG_AUDIT_MARK;
+	bool has_bundle = log_entry_has_bundle(entry);
 
 	if (has_bundle && entry->data.size > BUNDLE_HEADER_BYTES &&
 	    index > replay->committed_index)

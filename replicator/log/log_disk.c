@@ -7,6 +7,8 @@
 
 #include "common/base/check.h"
 #include "common/base/mem.h"
+#include "common/metrics/metrics.h"
+#include "common/os/clock.h"
 #include "common/executor/executor.h"
 #include "replicator/log/snapshot_file.h"
 
@@ -279,6 +281,17 @@ append_job(struct log_disk *disk, struct log_job *job, struct error *err)
 	return STATUS_OK;
 }
 
+static enum status
+sync_journal(struct log_disk *disk, struct error *err)
+{
+	uint64_t begun_ns = clock_monotonic_ns(&clock_system);
+	enum status status = journal_commit(disk->journal, true, err);
+
+	metrics_observe(METRIC_LOG_SYNC_SECONDS, 0, 0,
+	    clock_monotonic_ns(&clock_system) - begun_ns);
+	return status;
+}
+
 /* A mark says where the log begins: all before it must be on disk first. */
 static enum status
 mark_job(struct log_disk *disk, const struct log_job *job, struct error *err)
@@ -328,7 +341,7 @@ do_group(struct log_disk *disk, struct log_job_list *group,
 		STAILQ_REMOVE_HEAD(group, link);
 		STAILQ_INSERT_TAIL(done, job, link);
 	}
-	return is_vote ? STATUS_OK : journal_commit(disk->journal, true, err);
+	return is_vote ? STATUS_OK : sync_journal(disk, err);
 }
 
 /* What was not done goes back to the front, in its order. */

@@ -32,4 +32,11 @@ struct log_entry {
 	struct slice data; /* borrowed */
 };
 
+static inline bool
+log_entry_has_bundle(const struct log_entry *entry)
+{
+	return entry->kind == LOG_ENTRY_COMMANDS && entry->data.size > 0 &&
+	    entry->data.data[0] != LOG_AUDIT_MARK;
+}
+
 #endif

@@ -1,8 +1,14 @@
 #include "common/engine/journal/journal_writer.h"
 
+#include <inttypes.h>
+
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
+#include "common/base/failure_timeout.h"
 #include "common/engine/journal/journal_work.h"
+#include "common/os/clock.h"
+
+#define SLOW_SYNC_MS failure_timeout(SILENCE_OF_WORKER, 500)
 
 #define GATHER_KEEP_BYTES_MAX ((size_t)4 << 20)
 /* Copying such a payload costs more than two further writes. */
@@ -221,9 +227,28 @@ journal_writer_flush(struct journal_writer *writer, struct error *err)
 	return STATUS_OK;
 }
 
+static void
+log_if_slow(struct journal_writer *writer, uint64_t begun_ms)
+{
+	uint64_t now_ms = clock_monotonic_ms(&clock_system);
+	uint64_t suppressed;
+
+	if (now_ms - begun_ms >= SLOW_SYNC_MS &&
+	    log_slow_limiter_pass(
+		&writer->slow_syncs, now_ms, now_ms - begun_ms, &suppressed))
+		log_event(LOG_WARN, "slow_sync",
+		    "duration_ms=%" PRIu64 " bytes=%" PRIu64
+		    " suppressed=%" PRIu64
+		    " text=\"writes have waited for the disk\"",
+		    now_ms - begun_ms, writer->end - writer->durable,
+		    suppressed);
+}
+
 enum status
 journal_writer_sync(struct journal_writer *writer, struct error *err)
 {
+	uint64_t begun_ms = clock_monotonic_ms(&clock_system);
+
 	CHECK(buffer_size(&writer->gather) == 0);
 	/*
 	 * As what is written out by pieces: or the sync would interrupt all
@@ -233,6 +258,7 @@ journal_writer_sync(struct journal_writer *writer, struct error *err)
 		file_leave_pages(writer->mapping, (size_t)writer->end);
 	if (file_sync(writer->file, err) != STATUS_OK)
 		return err->code;
+	log_if_slow(writer, begun_ms);
 	writer->durable = writer->end;
 	return STATUS_OK;
 }

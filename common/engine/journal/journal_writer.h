@@ -21,6 +21,7 @@
 #include "common/base/status.h"
 #include "common/engine/journal/journal_format.h"
 #include "common/engine/journal/journal_options.h"
+#include "common/log/log.h"
 #include "common/os/file.h"
 
 struct executor;
@@ -37,6 +38,7 @@ struct journal_writer {
 	uint64_t prefaulted; /* up to where pages were asked for */
 	struct executor *executor; /* of mapped segments' work; borrowed */
 	struct buffer gather; /* what goes to end - size of this */
+	struct log_slow_limiter slow_syncs;
 };
 
 /*

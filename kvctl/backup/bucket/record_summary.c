@@ -15,8 +15,7 @@ summarize_entry(struct slice payload)
 	if (entry_record_decode(payload, &index, &entry, &ignored) != STATUS_OK)
 		return summary;
 	summary.first_position = summary.last_position = index;
-	if (entry.kind == LOG_ENTRY_COMMANDS && entry.data.size > 0 &&
-	    entry.data.data[0] != LOG_AUDIT_MARK &&
+	if (log_entry_has_bundle(&entry) &&
 	    bundle_decode(entry.data, &bundle, &ignored) == STATUS_OK)
 		summary.stamp_ms = bundle.stamp_ms;
 	for (uint32_t i = 0; i < bundle.batch_count; i++)

@@ -233,6 +233,20 @@ last_words_of_a_container_come_out(void)
 		CU_ASSERT_PTR_NOT_NULL(strstr(text, "event=check_failed"));
 }
 
+static void
+a_short_delay_does_not_hide_a_long_one(void)
+{
+	struct log_slow_limiter slow = {0};
+	uint64_t suppressed = 0;
+
+	CU_ASSERT_TRUE(log_slow_limiter_pass(&slow, 1000, 600, &suppressed));
+	CU_ASSERT_FALSE(log_slow_limiter_pass(&slow, 2000, 1200, &suppressed));
+	CU_ASSERT_TRUE(log_slow_limiter_pass(&slow, 4000, 1201, &suppressed));
+	CU_ASSERT_EQUAL(suppressed, 1);
+	CU_ASSERT_FALSE(log_slow_limiter_pass(&slow, 13999, 600, &suppressed));
+	CU_ASSERT_TRUE(log_slow_limiter_pass(&slow, 14000, 600, &suppressed));
+}
+
 int
 main(int argc, char **argv)
 {
@@ -244,6 +258,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(lines_that_nobody_takes_are_dropped_and_told_of),
 	    SUITE_CASE(failed_check_is_logged_before_the_process_ends),
 	    SUITE_CASE(last_words_of_a_container_come_out),
+	    SUITE_CASE(a_short_delay_does_not_hide_a_long_one),
 	};
 
 	return suite_run("log", cases, SUITE_COUNT(cases), argc, argv);
