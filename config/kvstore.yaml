@@ -289,6 +289,9 @@ cluster:
   # majority, or any number from the majority to all. The largest value among
   # the members applies. Flag: -quorum-size.
   quorum_size: majority
+  # Preference for this node as the leader. A leader hands over to a healthy
+  # voter with a higher value.
+  leader_priority: 0
   # Time without a message from the leader after which a new one is elected;
   # must span several heartbeats.
   election_timeout: 500ms

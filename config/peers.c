@@ -9,6 +9,7 @@
 
 #define PART_BYTES_MAX (NODE_NAME_BYTES_MAX + ADDRESS_HOST_BYTES_MAX + 10)
 #define SHOWN_BYTES_MAX 80
+#define NON_VOTER "non-voter"
 
 static enum status
 part_parse(const char *part, struct peer *out, struct error *err)
@@ -48,8 +49,39 @@ take_part(const char **rest, struct slice *part)
 	return part->size > 0;
 }
 
-enum status
-peers_parse(
+/* Takes the word "non-voter", if only blanks precede it. */
+static bool
+take_non_voter(const char **rest)
+{
+	const char *word = *rest + strspn(*rest, " ");
+	size_t size = strcspn(word, ", ");
+
+	if (!slice_equal(slice_of(word, size), slice_of_string(NON_VOTER)))
+		return false;
+	*rest = word + size;
+	return true;
+}
+
+static enum status
+parse_peer(struct slice text, struct peer *out, struct error *err)
+{
+	char part[PART_BYTES_MAX];
+
+	if (text.size >= sizeof(part))
+		return error_set(err, STATUS_INVALID,
+		    "\"%.*s...\" is too long for one peer", SHOWN_BYTES_MAX,
+		    (const char *)text.data);
+	snprintf(part, sizeof(part), "%.*s", (int)text.size,
+	    (const char *)text.data);
+	if (strcmp(part, NON_VOTER) == 0)
+		return error_set(err, STATUS_INVALID,
+		    "\"" NON_VOTER "\" must follow a node on the same line, "
+		    "as in node4:10001 " NON_VOTER);
+	return part_parse(part, out, err);
+}
+
+static enum status
+parse_list(
     const char *text, const char *self, struct peers *out, struct error *err)
 {
 	struct name_set names = {0};
@@ -59,16 +91,12 @@ peers_parse(
 	if (name_set_add(&names, slice_of_string(self), err) != STATUS_OK)
 		return err->code;
 	while (take_part(&text, &next)) {
-		char part[PART_BYTES_MAX];
 		struct peer peer;
 
-		if (next.size >= sizeof(part))
-			return error_set(err, STATUS_INVALID,
-			    "\"%.*s...\" is too long for one peer",
-			    SHOWN_BYTES_MAX, (const char *)next.data);
-		snprintf(part, sizeof(part), "%.*s", (int)next.size,
-		    (const char *)next.data);
-		if (part_parse(part, &peer, err) != STATUS_OK)
+		if (parse_peer(next, &peer, err) != STATUS_OK ||
+		    (take_non_voter(&text) &&
+			name_set_add(&out->non_voters,
+			    slice_of_string(peer.name), err) != STATUS_OK))
 			return err->code;
 		/* So that all nodes may have one list. */
 		if (node_name_equal(peer.name, self)) {
@@ -88,6 +116,20 @@ peers_parse(
 	return STATUS_OK;
 }
 
+enum status
+peers_parse(
+    const char *text, const char *self, struct peers *out, struct error *err)
+{
+	if (parse_list(text, self, out, err) != STATUS_OK)
+		return err->code;
+	if (out->non_voters.count > 0)
+		return error_set(err, STATUS_INVALID,
+		    "only a members file can mark a " NON_VOTER "; without "
+		    "one, add %s with kvctl cluster add",
+		    out->non_voters.names[0]);
+	return STATUS_OK;
+}
+
 static enum status
 parse_lines(
     struct buffer *text, const char *self, struct peers *out, struct error *err)
@@ -98,14 +140,15 @@ parse_lines(
 			return error_set(err, STATUS_INVALID,
 			    "the file contains a NUL byte");
 		if (isspace(text->data[i]))
-			text->data[i] = ' ';
+			text->data[i] = isblank(text->data[i]) ? ' ' : ',';
 	}
 	buffer_append_byte(text, '\0');
-	if (peers_parse((const char *)text->data, self, out, err) != STATUS_OK)
+	if (parse_list((const char *)text->data, self, out, err) != STATUS_OK)
 		return err->code;
 	/* Otherwise an empty node would form a cluster of its own. */
-	if (out->count == 0 && !out->lists_self)
-		return error_set(err, STATUS_INVALID, "the file lists no node");
+	if (out->count + out->lists_self == out->non_voters.count)
+		return error_set(err, STATUS_INVALID, "the file lists no %s",
+		    out->non_voters.count > 0 ? "voter" : "node");
 	return STATUS_OK;
 }
 

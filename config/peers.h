@@ -29,13 +29,17 @@ struct peers {
 	size_t count;
 	struct peer peers[PEERS_MAX];
 	bool lists_self; /* the text also named this node */
+	struct name_set non_voters; /* of a members file; may have this node */
 };
 
 /* `self` is this node's name, which is left out. */
 enum status peers_parse(const char *text, const char *self, struct peers *out,
     struct error *err) MUST_CHECK;
 
-/* Likewise for a members file, in which line breaks also separate nodes. */
+/*
+ * Likewise for a members file, in which line breaks also separate nodes, and
+ * the word "non-voter" may follow a node on its line.
+ */
 enum status peers_parse_file(struct slice content, const char *self,
     struct peers *out, struct error *err) MUST_CHECK;
 

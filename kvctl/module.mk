@@ -51,8 +51,8 @@ $(call library,kvctl,\
     cli/shell_word.c cli/switch_answer.c cli/temporary_file.c \
     cli/time_text.c cli/verbs.c \
     cluster/cluster.c cluster/cluster_advice.c cluster/cluster_drain.c \
-    cluster/cluster_recover.c cluster/cluster_upgrade.c \
-    cluster/cluster_verbs.c \
+    cluster/cluster_recover.c cluster/cluster_switch.c \
+    cluster/cluster_upgrade.c cluster/cluster_verbs.c \
     connect/chosen_store.c connect/client_config.c \
     connect/control.c connect/crash_report.c connect/endpoint_match.c \
     connect/node_client.c connect/redis_login.c connect/remote_facts.c \
@@ -119,7 +119,8 @@ $(call library,kvctl,\
     migrate/to_redis/redis_export_large.c \
     migrate/to_redis/redis_export_libraries.c migrate/to_redis/redis_target.c \
     migrate/to_redis/write_count.c \
-    node/backup_claim.c node/collection_sweep.c node/doctor.c \
+    node/backup_claim.c \
+    node/collection_sweep.c node/doctor.c \
     node/facts_source.c node/index_verbs.c node/limit_verbs.c \
     node/node_verbs.c node/password_report.c node/refused_files.c \
     node/table_verbs.c node/user_verbs.c node/worker_restart.c \

@@ -3,6 +3,14 @@
 #include "common/codec/append.h"
 #include "common/codec/name_set.h"
 
+bool
+cluster_request_is_local(const struct cluster_request *request)
+{
+	return request->verb == CLUSTER_RESTART ||
+	    request->verb == CLUSTER_NODE ||
+	    request->verb == CLUSTER_DROP_PRIORITY;
+}
+
 void
 cluster_request_encode(
     const struct cluster_request *request, struct buffer *out)
@@ -32,6 +40,7 @@ is_sound(const struct cluster_request *request)
 	case CLUSTER_TRANSFER:
 	case CLUSTER_RESTART:
 	case CLUSTER_NODE:
+	case CLUSTER_DROP_PRIORITY:
 		return request->id != 0 && request->name[0] != '\0';
 	}
 	return false;

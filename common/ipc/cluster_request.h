@@ -19,6 +19,7 @@
 #ifndef COMMON_IPC_CLUSTER_REQUEST_H
 #define COMMON_IPC_CLUSTER_REQUEST_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "common/base/buffer.h"
@@ -37,6 +38,7 @@ enum cluster_verb {
 	CLUSTER_RESTART = 6, /* its workers are not those of that incarnation */
 	CLUSTER_NODE = 7, /* the reply tells how its server is, as JSON */
 	CLUSTER_DEMOTE = 8, /* it does not vote */
+	CLUSTER_DROP_PRIORITY = 9, /* it is not preferred until it restarts */
 };
 
 struct cluster_request {
@@ -47,6 +49,9 @@ struct cluster_request {
 	char name[CLUSTER_NAME_BYTES_MAX + 1];
 	char address[CLUSTER_ADDRESS_BYTES_MAX + 1];
 };
+
+/* Returns true if the server concerned executes it, and not the leader. */
+bool cluster_request_is_local(const struct cluster_request *request);
 
 /* Appends the bytes. */
 void cluster_request_encode(

@@ -117,6 +117,7 @@ describe_node(struct session *session, struct shard_report *report)
 	    own_nodes_describe(front->shard->nodes, report->is_cluster,
 		session->stream != NULL ? stream_fd(session->stream) : -1,
 		&report->info);
+	report->is_non_voter = own_nodes_is_non_voter(front->shard->nodes);
 }
 
 /* The table must be as new as the state of the start gate. */

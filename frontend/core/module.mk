@@ -45,6 +45,7 @@ $(call library,frontend/core,\
     worker/worker_page.c,\
     common/pubsub common/tls common/engine/feed common/engine/reader \
     common/protocols/workers common/protocols/binary common/protocols/access \
+    common/protocols/status \
     frontend/write_client,)
 $(call unit_tests,frontend/core,\
     auth/test_guesses auth/test_hash_permits auth/test_passwords \

@@ -6,6 +6,9 @@
 #include "common/base/arithmetic.h"
 #include "common/base/buffer.h"
 #include "common/codec/name_set.h"
+#include "common/client/moment.h"
+#include "common/ipc/cluster_report.h"
+#include "common/os/sleep.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/connect/sink.h"
@@ -81,6 +84,41 @@ cluster_find_member(const json_t *status, const char *name, struct error *err)
 	return NULL;
 }
 
+bool
+cluster_has_members_file(const json_t *status)
+{
+	return json_object_get(status, "listed") != NULL;
+}
+
+bool
+cluster_has_caught_up(const json_t *status, const json_t *member)
+{
+	long long match = field_number(member, "match_index");
+
+	return match > 0 && match + 1 >= field_number(status, "first_index") &&
+	    field_number(member, "lag_ms") <= CLUSTER_CURRENT_LAG_MS;
+}
+
+bool
+cluster_can_lead(const json_t *status, const json_t *member)
+{
+	return cluster_has_caught_up(status, member) &&
+	    field_number(member, "store_lag_ms") <= CLUSTER_STORE_LAG_MS_MAX;
+}
+
+static bool
+leads_better(const json_t *status, const json_t *a, const json_t *b)
+{
+	long long priority = field_number(a, "leader_priority") -
+	    field_number(b, "leader_priority");
+
+	if (cluster_can_lead(status, a) != cluster_can_lead(status, b))
+		return cluster_can_lead(status, a);
+	if (priority != 0)
+		return priority > 0;
+	return field_number(a, "match_index") > field_number(b, "match_index");
+}
+
 const json_t *
 cluster_find_successor(const json_t *status, struct error *err)
 {
@@ -93,9 +131,7 @@ cluster_find_successor(const json_t *status, struct error *err)
 		if (field_is(member, "role", "voter") &&
 		    field_is_true(member, "up") &&
 		    !field_is(member, "name", field_text(status, "leader")) &&
-		    (best == NULL ||
-			field_number(member, "match_index") >
-			    field_number(best, "match_index")))
+		    (best == NULL || leads_better(status, member, best)))
 			best = member;
 	}
 	if (best == NULL)
@@ -135,4 +171,20 @@ cluster_ask(const struct kvctl *kvctl, enum cluster_verb verb,
 
 	snprintf(request.address, sizeof(request.address), "%s", address);
 	return ask(kvctl, &request, NULL, err);
+}
+
+enum status
+cluster_promote(
+    const struct kvctl *kvctl, const json_t *node, struct error *err)
+{
+	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
+
+	for (;;) {
+		enum status status =
+		    cluster_ask(kvctl, CLUSTER_PROMOTE, node, "", err);
+
+		if (status != STATUS_CONFLICT || moment_ms() >= end_ms)
+			return status;
+		sleep_ms(CLUSTER_POLL_MS);
+	}
 }

@@ -7,6 +7,8 @@
 #ifndef KVCTL_CLUSTER_CLUSTER_H
 #define KVCTL_CLUSTER_CLUSTER_H
 
+#include <stdbool.h>
+
 #include <jansson.h>
 
 #include "common/base/status.h"
@@ -14,8 +16,6 @@
 
 struct kvctl;
 
-/* Who lacks no more entries than this has caught up. */
-#define CLUSTER_LAG_MAX 256
 /* Between two looks at something that is waited for. */
 #define CLUSTER_POLL_MS 200
 
@@ -50,7 +50,21 @@ cluster_find_member(const json_t *status, const char *name, struct error *err);
 enum status cluster_check_data(
     const json_t *status, const json_t *stranger, struct error *err) MUST_CHECK;
 
-/* Who is nearest to the leader's log; NULL if no other voter is up. */
+/* `status` must be the leader's. */
+bool cluster_has_caught_up(const json_t *status, const json_t *member);
+/* Likewise, and its store has applied that log. */
+bool cluster_can_lead(const json_t *status, const json_t *member);
+
+/* Asks for the node's promotion until it has caught up, or the time is over. */
+enum status cluster_promote(const struct kvctl *kvctl, const json_t *node,
+    struct error *err) MUST_CHECK;
+
+bool cluster_has_members_file(const json_t *status);
+
+/*
+ * The best next leader, by its priority and its log; NULL if no other voter is
+ * up.
+ */
 const json_t *cluster_find_successor(const json_t *status, struct error *err);
 
 #endif

@@ -16,12 +16,6 @@
 /* Time enough for a person to renew a certificate. */
 #define CERTIFICATE_LEFT_S (7 * 86400)
 
-static bool
-has_members_file(const json_t *status)
-{
-	return json_object_get(status, "listed") != NULL;
-}
-
 static void
 advise_on_quorum(
     const json_t *status, const struct voters *voters, struct buffer *out)
@@ -183,7 +177,7 @@ advise_on_members(const json_t *status, long long now_s, struct buffer *out)
 		}
 		if (!field_is_true(member, "up") &&
 		    (field_is(status, "leader", "") ||
-			has_members_file(status)))
+			cluster_has_members_file(status)))
 			buffer_printf(
 			    out, "%s is unreachable: start it\n", name);
 		else if (!field_is_true(member, "up"))
@@ -208,18 +202,65 @@ advise_on_members(const json_t *status, long long now_s, struct buffer *out)
 	}
 }
 
-bool
-cluster_is_listed(const json_t *status, const char *name, size_t count)
+static bool
+has_name(const json_t *names, const char *name, size_t count)
 {
-	const json_t *listed = json_object_get(status, "listed");
-
-	for (size_t i = 0; i < count && i < json_array_size(listed); i++) {
-		const char *text = json_string_value(json_array_get(listed, i));
+	for (size_t i = 0; i < count && i < json_array_size(names); i++) {
+		const char *text = json_string_value(json_array_get(names, i));
 
 		if (text != NULL && node_name_equal(text, name))
 			return true;
 	}
 	return false;
+}
+
+bool
+cluster_is_listed(const json_t *status, const char *name, size_t count)
+{
+	return has_name(json_object_get(status, "listed"), name, count);
+}
+
+bool
+cluster_is_listed_non_voter(const json_t *status, const char *name)
+{
+	return has_name(
+	    json_object_get(status, "listed_non_voters"), name, SIZE_MAX);
+}
+
+static bool
+is_in_file(const json_t *status, const json_t *node)
+{
+	return cluster_is_listed(status, field_text(node, "name"), SIZE_MAX) ||
+	    cluster_is_listed_non_voter(status, field_text(node, "name"));
+}
+
+static void
+advise_on_non_voters(const json_t *status, struct buffer *out)
+{
+	const json_t *members = json_object_get(status, "members");
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach(
+	    json_object_get(status, "listed_non_voters"), i, node)
+	{
+		const char *name = json_string_value(node);
+		const json_t *member =
+		    name == NULL ? NULL : cluster_find(members, name);
+
+		if (name != NULL && member == NULL &&
+		    json_array_size(members) > 0)
+			buffer_printf(out,
+			    "%s is in the members file, and is added when it "
+			    "has started with an empty data directory\n",
+			    name);
+		else if (field_is(member, "role", "voter"))
+			buffer_printf(out,
+			    "%s is a non-voter in the members file, and gives "
+			    "up its vote when three listed voters have "
+			    "theirs\n",
+			    name);
+	}
 }
 
 /* Reports how the members differ from the members file. */
@@ -242,10 +283,10 @@ advise_on_members_file(const json_t *status, struct buffer *out)
 			    "when it has started and caught up\n",
 			    name);
 	}
+	advise_on_non_voters(status, out);
 	json_array_foreach(members, i, node)
 	{
-		if (!cluster_is_listed(
-			status, field_text(node, "name"), SIZE_MAX))
+		if (!is_in_file(status, node))
 			buffer_printf(out,
 			    "%s is not in the members file, and is removed "
 			    "when three listed nodes are voters and have a "
@@ -256,8 +297,7 @@ advise_on_members_file(const json_t *status, struct buffer *out)
 	{
 		if (cluster_check_data(status, node, &err) != STATUS_OK)
 			buffer_printf(out, "%s\n", err.text);
-		else if (!cluster_is_listed(
-			     status, field_text(node, "name"), SIZE_MAX))
+		else if (!is_in_file(status, node))
 			buffer_printf(out,
 			    "%s is waiting to join, but is not in the members "
 			    "file\n",
@@ -271,21 +311,26 @@ advise_on_members_file(const json_t *status, struct buffer *out)
 	}
 }
 
-/* Those that could do more. */
+/*
+ * A cluster with three or five voters may want its other members as they are.
+ */
 static void
 advise_on_growth(const json_t *status, struct buffer *out)
 {
-	long long first = field_number(status, "first_index");
-	long long last = field_number(status, "last_index");
+	size_t voters = cluster_count_voters(status).count;
+	bool lacks_voter = voters < 3 || voters % 2 == 0;
 	const json_t *node;
 	size_t i;
 
+	if (voters == 6)
+		buffer_printf(out,
+		    "six voters stop if three fail; if they are at two sites, "
+		    "give the votes to one: run %s\n",
+		    ADVICE("cluster switch NODE..."));
 	json_array_foreach(json_object_get(status, "members"), i, node)
 	{
-		long long match = field_number(node, "match_index");
-
-		if (field_is(node, "role", "standby") && match > 0 &&
-		    match + 1 >= first && match + CLUSTER_LAG_MAX >= last)
+		if (lacks_voter && field_is(node, "role", "standby") &&
+		    cluster_has_caught_up(status, node))
 			buffer_printf(out,
 			    "%s has caught up, but is not a voter: run %s\n",
 			    field_text(node, "name"),
@@ -390,13 +435,23 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 	const json_t *members = json_object_get(status, "members");
 	struct voters voters = cluster_count_voters(status);
 
+	if (field_is_true(status, "superseded")) {
+		buffer_printf(out,
+		    "this cluster was replaced by kvctl cluster recover on "
+		    "another node, so %s serves no clients: stop it, keep its "
+		    "data directory for the writes that the new cluster lacks, "
+		    "and add it to that cluster with an empty one\n",
+		    field_text(status, "node"));
+		return;
+	}
 	if (field_is_true(status, "removed")) {
 		buffer_printf(out,
 		    "%s was removed from its cluster: stop it, or %s\n",
 		    field_text(status, "node"),
-		    has_members_file(status) ? "list it in the members file"
-					     : "start it with a new, empty "
-					       "-data-dir and add it again");
+		    cluster_has_members_file(status)
+			? "list it in the members file"
+			: "start it with a new, empty "
+			  "-data-dir and add it again");
 		return;
 	}
 	if (field_is(status, "role", "forming") &&
@@ -408,7 +463,7 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 		    field_text(status, "node"), ADVICE("cluster found"),
 		    ADVICE("cluster add"));
 	else if (field_is(status, "role", "forming") &&
-	    has_members_file(status))
+	    cluster_has_members_file(status))
 		buffer_printf(out,
 		    "%s is not in a cluster yet: it forms one when all nodes "
 		    "in the members file respond and are empty, or joins "
@@ -429,7 +484,7 @@ cluster_advice(const json_t *status, long long now_s, struct buffer *out)
 	advise_on_room(&voters, out);
 	advise_on_members(status, now_s, out);
 	advise_on_certificates(members, now_s, out);
-	if (has_members_file(status))
+	if (cluster_has_members_file(status))
 		advise_on_members_file(status, out);
 	else
 		advise_on_growth(status, out);

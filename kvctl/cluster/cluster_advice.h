@@ -34,8 +34,10 @@ cluster_is_refused(const json_t *status, const json_t *member, long long now_s);
 
 /*
  * Returns true if `name` is among the first `count` names, in sorted order, of
- * the members file.
+ * the voters in the members file.
  */
 bool cluster_is_listed(const json_t *status, const char *name, size_t count);
+
+bool cluster_is_listed_non_voter(const json_t *status, const char *name);
 
 #endif

@@ -1,6 +1,7 @@
 /* kvctl cluster drain: prepares the local node for a stop. */
 #include <stdio.h>
 
+#include "common/protocols/status/cluster_voters.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/cluster/cluster.h"
@@ -8,7 +9,7 @@
 #include "kvctl/connect/control.h"
 
 /*
- * The first nodes of the members file always keep their votes. They are the
+ * The first voters of the members file always keep their votes. They are the
  * ones that remain when an orchestrator scales down, and a node that stops
  * cannot know whether it will return.
  */
@@ -30,8 +31,16 @@ drain_node(const struct kvctl *kvctl, const json_t *status, const char *name,
 	const json_t *self = cluster_find(members, name);
 	const json_t *successor;
 
-	if (self == NULL || json_array_size(members) == 1)
+	if (self == NULL ||
+	    (field_is(self, "role", "voter")
+		    ? cluster_count_voters(status).count == 1
+		    : cluster_is_listed_non_voter(status, name)))
 		return STATUS_OK;
+	/* Otherwise leadership would return before the node stops. */
+	if (field_number(self, "leader_priority") > 0 &&
+	    cluster_ask(kvctl, CLUSTER_DROP_PRIORITY, self, "", err) !=
+		STATUS_OK)
+		return err->code;
 	/* A leader that is demoted transfers leadership first. */
 	if (gives_up_vote(status, name))
 		return cluster_ask(kvctl, CLUSTER_DEMOTE, self, "", err);

@@ -3,16 +3,23 @@
 
 #include <jansson.h>
 
+#include "common/base/arithmetic.h"
+#include "common/client/connection.h"
 #include "common/log/log.h"
 #include "common/os/file_system.h"
 #include "common/os/owner.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cli/kvctl.h"
 #include "kvctl/cli/output.h"
+#include "kvctl/cli/time_text.h"
 #include "kvctl/db/cluster_log.h"
+#include "replicator/addresses/address_file.h"
 #include "replicator/bootstrap/recovery.h"
 #include "storaged/inspect/data_folder.h"
 #include "storaged/inspect/db_recover.h"
+#include "storaged/manifest/manifest.h"
+
+#define PROBE_MS 1000
 
 static void
 print_remains(const struct remains *remains)
@@ -27,6 +34,20 @@ print_remains(const struct remains *remains)
 	printf("\nits log ends in term %llu with entry %llu\n",
 	    (unsigned long long)remains->last_term,
 	    (unsigned long long)remains->last_index);
+}
+
+static void
+print_last_write(const struct remains *remains)
+{
+	char time[TIME_TEXT_BYTES];
+
+	time_text_format(remains->written_ms, time);
+	if (remains->written_ms == 0)
+		printf("The node has no data.\n");
+	else
+		printf("The node has every write that was acknowledged before "
+		       "%s.\n",
+		    time);
 }
 
 static void
@@ -55,10 +76,77 @@ print_json(const struct remains *remains, bool is_applied)
 	for (size_t i = 0; i < remains->members.count; i++)
 		json_array_append_new(
 		    members, json_string(remains->members.servers[i].name));
-	output_json(json_pack("{s:s, s:I, s:I, s:o, s:b}", "node",
+	output_json(json_pack("{s:s, s:I, s:I, s:I, s:o, s:b}", "node",
 	    remains->replica.name, "last_term", (json_int_t)remains->last_term,
-	    "last_index", (json_int_t)remains->last_index, "members", members,
-	    "applied", is_applied));
+	    "last_index", (json_int_t)remains->last_index, "last_write_ms",
+	    (json_int_t)remains->written_ms, "members", members, "applied",
+	    is_applied));
+}
+
+/* The tables have the last write if the log has just been replaced. */
+static enum status
+check_tables(const struct data_folder *folder, struct remains *remains,
+    struct error *err)
+{
+	struct catalog catalog = {0};
+	enum status status =
+	    manifest_read_store(folder->path, folder->store_id, &catalog, err);
+	struct recovery_point tables = catalog.recovery;
+
+	catalog_deinit(&catalog);
+	if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+		return status;
+	if (tables.applied_index + 1 < remains->first_index)
+		return error_set(err, STATUS_CONFLICT,
+		    "%s had not finished copying the data of another member, "
+		    "so it lacks older writes: recover another node, or "
+		    "restore "
+		    "a backup",
+		    remains->replica.name);
+	remains->written_ms = u64_max(remains->written_ms, tables.clock_ms);
+	return STATUS_OK;
+}
+
+static bool
+accepts_connections(const char *address)
+{
+	struct connection *connection;
+	struct error ignored;
+
+	if (address[0] == '\0' ||
+	    connection_open(address, NULL, PROBE_MS, &connection, &ignored) !=
+		STATUS_OK)
+		return false;
+	connection_close(connection);
+	return true;
+}
+
+/*
+ * A recovery would stop a cluster that still works, and lose its last writes.
+ */
+static enum status
+check_voters_are_lost(
+    const char *directory, const struct remains *remains, struct error *err)
+{
+	const struct configuration *members = &remains->members;
+	size_t voters = configuration_voter_count(members);
+	struct roster addresses;
+	size_t running = 0;
+
+	if (address_file_read(file_system_real(), directory, &addresses, err) !=
+	    STATUS_OK)
+		return STATUS_OK;
+	for (size_t i = 0; i < members->count; i++)
+		running += members->servers[i].role == SERVER_VOTER &&
+		    accepts_connections(address_list_find(
+			&addresses, members->servers[i].name));
+	if (running <= voters / 2)
+		return STATUS_OK;
+	return error_set(err, STATUS_CONFLICT,
+	    "%zu of the %zu voters accept connections, and a recovery would "
+	    "stop their cluster. To change sites, use kvctl cluster switch. "
+	    "If they have lost their data, stop them, or add --force",
+	    running, voters);
 }
 
 static enum status
@@ -79,9 +167,10 @@ recover(struct data_folder *folder, struct remains *remains, struct error *err)
 }
 
 static enum status
-run(const char *directory, bool is_applied, struct remains *remains,
-    struct error *err)
+run(const struct kvctl *kvctl, struct remains *remains, struct error *err)
 {
+	const char *directory = kvctl->words[0];
+	bool is_applied = arguments_has(kvctl->arguments, OPTION_APPLY);
 	struct file_system *fs = file_system_real();
 	struct data_folder *folder;
 	enum status status;
@@ -91,6 +180,11 @@ run(const char *directory, bool is_applied, struct remains *remains,
 	    data_folder_open(directory, &folder, err) != STATUS_OK)
 		return err->code;
 	status = recovery_inspect(fs, directory, remains, err);
+	if (status == STATUS_OK)
+		status = check_tables(folder, remains, err);
+	if (status == STATUS_OK && is_applied &&
+	    !arguments_has(kvctl->arguments, OPTION_FORCE))
+		status = check_voters_are_lost(directory, remains, err);
 	if (status == STATUS_OK && is_applied)
 		status = recover(folder, remains, err);
 	data_folder_close(folder);
@@ -105,7 +199,9 @@ kvctl_cluster_recover(const struct kvctl *kvctl)
 	struct remains remains;
 	struct error err;
 
-	if (run(directory, is_applied, &remains, &err) != STATUS_OK)
+	if (!is_applied && arguments_has(kvctl->arguments, OPTION_FORCE))
+		return kvctl_misuse(kvctl, "--force requires --apply");
+	if (run(kvctl, &remains, &err) != STATUS_OK)
 		return kvctl_refuse(&err);
 	if (kvctl->is_json) {
 		print_json(&remains, is_applied);
@@ -120,8 +216,10 @@ kvctl_cluster_recover(const struct kvctl *kvctl)
 		       "A shard serves no keys until kvctl shard rejoin has "
 		       "run.\n",
 		    remains.replica.name, directory);
+		print_last_write(&remains);
 	} else {
 		print_remains(&remains);
+		print_last_write(&remains);
 		print_advice(&remains, directory);
 	}
 	return EXIT_DONE;

@@ -9,6 +9,7 @@
 #include "common/base/version.h"
 #include "common/os/sleep.h"
 #include "common/client/moment.h"
+#include "common/protocols/status/cluster_voters.h"
 #include "kvctl/cli/advice.h"
 #include "kvctl/cli/arguments.h"
 #include "kvctl/cluster/cluster.h"
@@ -36,6 +37,9 @@ check_member(const json_t *status, const json_t *member, const json_t *awaited,
 	const char *health = field_text(member, "health");
 	bool is_awaited = awaited != NULL && field_is(awaited, "name", name);
 
+	/* The cluster does not depend on a non-voter. */
+	if (!is_awaited && !field_is(member, "role", "voter"))
+		return STATUS_OK;
 	if (is_awaited && !field_is_true(member, "up"))
 		return error_set(err, STATUS_BUSY,
 		    "%s has not come back up: see its log", name);
@@ -50,8 +54,7 @@ check_member(const json_t *status, const json_t *member, const json_t *awaited,
 		return error_set(err, STATUS_BUSY,
 		    "%s has not restarted: run kvctl worker list on that node",
 		    name);
-	if (field_number(member, "match_index") + CLUSTER_LAG_MAX <
-	    field_number(status, "last_index"))
+	if (!cluster_has_caught_up(status, member))
 		return error_set(err, STATUS_BUSY,
 		    "%s has not caught up: see %s", name,
 		    ADVICE("cluster status"));
@@ -330,6 +333,10 @@ list_members(const json_t *status, const json_t *members[])
 	{
 		if (field_is(member, "name", leader))
 			last = member;
+		else if (!field_is_true(member, "up"))
+			kvctl_shortfall(
+			    "the non-voter %s is unreachable, and is left out",
+			    field_text(member, "name"));
 		else if (count + 1 < MEMBERS_MAX)
 			members[count++] = member;
 	}
@@ -346,9 +353,9 @@ restart_member(const struct kvctl *kvctl, const json_t *status,
 {
 	const json_t *successor;
 
-	/* A sole member cannot transfer leadership. */
+	/* A sole voter cannot transfer leadership. */
 	if (field_is(status, "leader", field_text(member, "name")) &&
-	    json_array_size(json_object_get(status, "members")) > 1) {
+	    cluster_count_voters(status).count > 1) {
 		successor = cluster_find_successor(status, err);
 		if (successor == NULL ||
 		    cluster_ask(kvctl, CLUSTER_TRANSFER, successor, "", err) !=

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/buffer.h"
 #include "common/os/clock.h"
 #include "common/os/sleep.h"
@@ -69,7 +70,9 @@ print_member(const json_t *status, const json_t *member, long long now_s)
 		snprintf(progress, sizeof(progress),
 		    "%11lld %8lld %7lld KiB %5.1f s", match, lag > 0 ? lag : 0,
 		    (field_number(member, "lag_bytes") + 1023) / 1024,
-		    (double)field_number(member, "lag_ms") / 1000);
+		    (double)u64_max((uint64_t)field_number(member, "lag_ms"),
+			(uint64_t)field_number(member, "store_lag_ms")) /
+			1000);
 	if (field_number(member, "round_trip_us") > 0)
 		snprintf(round_trip, sizeof(round_trip), "%.2f ms",
 		    (double)field_number(member, "round_trip_us") / 1000);
@@ -288,26 +291,16 @@ add_node(const struct kvctl *kvctl, struct addition *add, struct error *err)
 	    add->name, add->name);
 }
 
-/* Until it is up to date and votes, or the time is over. */
 static enum status
-promote_later(const struct kvctl *kvctl, const json_t *node, struct error *err)
+promote_added(const struct kvctl *kvctl, const json_t *node, struct error *err)
 {
-	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
+	enum status status = cluster_promote(kvctl, node, err);
 
-	for (;;) {
-		enum status status =
-		    cluster_ask(kvctl, CLUSTER_PROMOTE, node, "", err);
-
-		if (status != STATUS_CONFLICT)
-			return status;
-		if (moment_ms() >= end_ms)
-			return error_wrap(err,
-			    "the node was added, but is not a voter yet; run "
-			    "%s later",
-			    ADVICE("cluster promote %s",
-				field_text(node, "name")));
-		sleep_ms(CLUSTER_POLL_MS);
-	}
+	if (status != STATUS_CONFLICT)
+		return status;
+	return error_wrap(err,
+	    "the node was added, but is not a voter yet; run %s later",
+	    ADVICE("cluster promote %s", field_text(node, "name")));
 }
 
 enum exit_code
@@ -323,7 +316,7 @@ kvctl_cluster_add(const struct kvctl *kvctl)
 
 	snprintf(add.name, sizeof(add.name), "%.*s", (int)size, word);
 	if (add_node(kvctl, &add, &err) != STATUS_OK ||
-	    (is_voter && promote_later(kvctl, add.node, &err) != STATUS_OK))
+	    (is_voter && promote_added(kvctl, add.node, &err) != STATUS_OK))
 		code = kvctl_fail(&err);
 	else if (!kvctl->is_json && is_voter)
 		printf("%s%s%s is a member and a voter\n", add.name,

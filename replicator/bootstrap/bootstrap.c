@@ -34,6 +34,7 @@ struct bootstrap {
 	struct own_data data;
 	bool is_store_known; /* what is known of the data is all */
 	struct buffer body; /* under way */
+	struct name_set non_voters; /* listed, but not founders */
 	size_t peer_count;
 	struct {
 		char name[NODE_NAME_BYTES_MAX + 1];
@@ -51,6 +52,17 @@ draw_id(struct bootstrap *bootstrap, struct error *err)
 	    bootstrap->host.context, &bootstrap->replica, err);
 }
 
+static void
+add_founder(struct bootstrap *bootstrap, const char *name)
+{
+	struct error err;
+
+	if (bootstrap->data.exists ||
+	    !name_set_has(&bootstrap->non_voters, name))
+		CHECK(name_set_add(&bootstrap->own.names, slice_of_string(name),
+			  &err) == STATUS_OK);
+}
+
 /*
  * Of whom it would form a cluster. One with data would of itself alone: so no
  * other node, whatever its release, forms one with it.
@@ -58,17 +70,11 @@ draw_id(struct bootstrap *bootstrap, struct error *err)
 static void
 name_founders(struct bootstrap *bootstrap)
 {
-	struct name_set *names = &bootstrap->own.names;
-	struct error err;
-
-	names->count = 0;
-	CHECK(name_set_add(names, slice_of_string(bootstrap->replica.name),
-		  &err) == STATUS_OK);
+	bootstrap->own.names.count = 0;
+	add_founder(bootstrap, bootstrap->replica.name);
 	for (size_t i = 0; i < bootstrap->peer_count && !bootstrap->data.exists;
 	     i++)
-		CHECK(name_set_add(names,
-			  slice_of_string(bootstrap->peers[i].name),
-			  &err) == STATUS_OK);
+		add_founder(bootstrap, bootstrap->peers[i].name);
 }
 
 enum status
@@ -103,6 +109,7 @@ bootstrap_create(const struct bootstrap_options *options,
 	    sizeof(bootstrap->own.name));
 	if (options->data != NULL)
 		bootstrap->data = *options->data;
+	bootstrap->non_voters = options->peers->non_voters;
 	bootstrap->peer_count = options->peers->count;
 	for (size_t i = 0; i < bootstrap->peer_count; i++)
 		memcpy(bootstrap->peers[i].name, options->peers->peers[i].name,
@@ -338,7 +345,8 @@ form(struct bootstrap *bootstrap, struct error *err)
 	if (join(bootstrap, &charter, err) != STATUS_OK)
 		return err->code;
 	for (size_t i = 0; i < bootstrap->peer_count; i++)
-		say_charter(bootstrap, i);
+		if (charter_find(&charter, bootstrap->peers[i].name) != NULL)
+			say_charter(bootstrap, i);
 	return STATUS_OK;
 }
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/engine/command/bundle.h"
 #include "common/os/archive_state.h"
 #include "common/os/clock.h"
 #include "common/os/random.h"
@@ -9,6 +10,7 @@
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
 #include "replicator/bootstrap/first_log.h"
+#include "replicator/bootstrap/superseded_file.h"
 
 #define SEGMENT_BYTES ((uint64_t)1 << 20)
 
@@ -49,11 +51,33 @@ find_members(
 	return STATUS_OK;
 }
 
+/* The time of the newest entry that has one; 0 if the log has none. */
+static enum status
+find_last_write(struct entry_log *log, uint64_t *out_ms, struct error *err)
+{
+	uint64_t first = entry_log_first_index(log);
+	struct bundle_origins bundle = {0};
+	struct log_entry entry;
+
+	for (uint64_t at = entry_log_last_index(log);
+	     at >= first && bundle.stamp_ms == 0; at--) {
+		if (entry_log_entry(log, at, &entry, err) != STATUS_OK ||
+		    (log_entry_has_bundle(&entry) &&
+			bundle_origins_decode(entry.data, &bundle, err) !=
+			    STATUS_OK))
+			return err->code;
+		entry_log_give_back(log);
+	}
+	*out_ms = bundle.stamp_ms;
+	return STATUS_OK;
+}
+
 static enum status
 read_remains(struct entry_log *log, struct remains *out, struct error *err)
 {
 	struct log_entry entry;
 
+	out->first_index = entry_log_first_index(log);
 	out->last_index = entry_log_last_index(log);
 	out->next_term = entry_log_vote(log).term + 1;
 	out->last_term = entry_log_snapshot(log)->term;
@@ -63,6 +87,8 @@ read_remains(struct entry_log *log, struct remains *out, struct error *err)
 			return err->code;
 		out->last_term = entry.term;
 	}
+	if (find_last_write(log, &out->written_ms, err) != STATUS_OK)
+		return err->code;
 	return find_members(log, &out->members, err);
 }
 
@@ -88,8 +114,8 @@ recovery_inspect(struct file_system *fs, const char *directory,
 		return error_wrap(err, "replicated log");
 	if (configuration_find(&out->members, out->replica.id) == NULL)
 		return error_set(err, STATUS_CONFLICT,
-		    "%s was removed from its cluster, so its data is out of "
-		    "date",
+		    "%s was removed from its cluster, or had not finished "
+		    "joining it, so it lacks data",
 		    out->replica.name);
 	return STATUS_OK;
 }
@@ -117,7 +143,14 @@ recovery_begin(struct file_system *fs, const char *directory,
     struct remains *remains, struct error *err)
 {
 	char lost[PATH_BYTES_MAX];
+	struct server_set superseded;
 
+	/* A corrupt list is replaced. */
+	(void)!superseded_file_load(fs, directory, &superseded, err);
+	if (superseded_file_add(fs, directory, &superseded,
+		cluster_id_history(remains->replica.charter.cluster_id),
+		err) != STATUS_OK)
+		return err->code;
 	be_alone(remains);
 	path_join(lost, directory, LOST_NAME);
 	if (path_remove(fs, lost, err) != STATUS_OK ||

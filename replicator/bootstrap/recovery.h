@@ -2,10 +2,11 @@
  * recovery - a cluster of one, made of a server whose cluster has lost the
  * majority of its voters for good.
  *
- * The cluster first gets a new id, so that members which return ignore it. The
- * store then applies the whole log (storaged/inspect/db_recover.h). Finally the
- * log is replaced by a snapshot, in which the server is the only member. Other
- * survivors join with empty disks.
+ * The cluster first gets a new id, and lists the old one as superseded, so that
+ * members which return stop. The store then applies the whole log
+ * (storaged/inspect/db_recover.h). Finally the log is replaced by a snapshot,
+ * in which the server is the only member. Other survivors join with empty
+ * disks.
  *
  * Durability  It is done when recovery_finish() returns. A crash before that
  *             leaves a server that does not serve; repeat all steps then.
@@ -37,9 +38,11 @@ struct file_system;
  */
 struct remains {
 	struct replica replica;
+	uint64_t first_index;
 	uint64_t last_index;
 	uint64_t last_term;
 	uint64_t next_term; /* later than any that it has voted in */
+	uint64_t written_ms; /* of its last entry; 0: the log has none */
 	struct configuration members; /* the last that its log names */
 };
 

@@ -6,7 +6,9 @@
 #include "common/worker/settings.h"
 #include "common/worker/worker.h"
 #include "common/base/version.h"
+#include "common/ipc/cluster_report.h"
 #include "replicator/membership/member_change.h"
+#include "replicator/membership/members_file.h"
 #include "replicator/membership/node_status.h"
 #include "replicator/writes/writes.h"
 
@@ -91,6 +93,11 @@ transfer(struct replicator *replicator, const struct replicator_status *status,
 		return error_set(err,
 		    member.is_connecting ? STATUS_BUSY : STATUS_CONFLICT,
 		    "%s does not answer, so it cannot become the leader", name);
+	if (member.store_lag_ms > CLUSTER_STORE_LAG_MS_MAX)
+		return error_set(err, STATUS_BUSY,
+		    "%s has not applied the log, so it cannot become the "
+		    "leader",
+		    name);
 	/* Refused where it is under way: what it comes to is seen later. */
 	if (replicator_transfer(replicator, request->id, err) != STATUS_OK &&
 	    err->code != STATUS_UNAVAILABLE)
@@ -186,6 +193,14 @@ change(const struct admin_actions *actions,
 	if (request->verb == CLUSTER_ADD &&
 	    check_addition(actions, request, err) != STATUS_OK)
 		return err->code;
+	/*
+	 * The node's own file may differ, and the leader would demote it again.
+	 */
+	if (request->verb == CLUSTER_PROMOTE && actions->listed != NULL &&
+	    name_set_has(&actions->listed->non_voters, request->name))
+		return error_set(err, STATUS_INVALID,
+		    "the members file lists %s as a non-voter; change the file",
+		    request->name);
 	admin_actions_view(replicator, status, &view);
 	plan = change_plan(&view, request, &next, err);
 	switch (plan) {
@@ -218,13 +233,11 @@ admin_actions_do(struct admin_actions *actions,
     const struct cluster_request *request, struct buffer *reply,
     struct error *err)
 {
-	bool is_local =
-	    request->verb == CLUSTER_RESTART || request->verb == CLUSTER_NODE;
 	struct replicator_status status;
 
 	replicator_status(actions->replicator, &status);
 	/* Of verbs that the node does that they are about. */
-	if (is_local && status.id != request->id)
+	if (cluster_request_is_local(request) && status.id != request->id)
 		return error_set(err, STATUS_CONFLICT,
 		    "a different server now has the address of %s",
 		    request->name);
@@ -236,6 +249,9 @@ admin_actions_do(struct admin_actions *actions,
 		return restart(actions, &status, request, err);
 	case CLUSTER_NODE:
 		return tell_node(actions, reply, err);
+	case CLUSTER_DROP_PRIORITY:
+		replicator_drop_priority(actions->replicator);
+		return STATUS_OK;
 	case CLUSTER_TRANSFER:
 		return transfer(actions->replicator, &status, request, err);
 	default:

@@ -17,6 +17,7 @@
 #include "common/ipc/cluster_request.h"
 
 struct change_view;
+struct member_list;
 struct node_status;
 struct replicator;
 struct replicator_status;
@@ -29,6 +30,7 @@ struct admin_actions {
 	const struct writes *writes;
 	struct worker *worker; /* this process */
 	const struct node_status *status;
+	const struct member_list *listed; /* NULL without a members file */
 	bool is_restarting; /* the supervisor was asked to */
 	bool is_asking; /* it how the node is */
 	struct buffer node; /* its reply, until it is collected; owned */

@@ -4,7 +4,9 @@
 
 #include "common/base/mem.h"
 #include "common/ipc/ipc_server.h"
+#include "common/log/log.h"
 #include "common/loop/loop.h"
+#include "common/os/host.h"
 #include "common/os/random.h"
 #include "replicator/node/replicator.h"
 #include "replicator/protocol/manage.h"
@@ -19,6 +21,7 @@ struct admin_request {
 	struct ipc_request *client; /* NULL: a free place */
 	struct slice payload; /* the request's own */
 	struct cluster_request wanted;
+	unsigned uid; /* of the client */
 	uint64_t deadline_ms;
 	uint64_t due_ms; /* when to ask next */
 	uint64_t number; /* of the MANAGE that is unanswered; 0: none */
@@ -38,10 +41,30 @@ struct admin_requests {
 };
 
 static void
+log_change(const struct admin_request *request, enum status status)
+{
+	static const char *const actions[] = {[CLUSTER_TRANSFER] = "transfer",
+	    [CLUSTER_ADD] = "add",
+	    [CLUSTER_PROMOTE] = "promote",
+	    [CLUSTER_REMOVE] = "remove",
+	    [CLUSTER_RESTART] = "restart",
+	    [CLUSTER_DEMOTE] = "demote",
+	    [CLUSTER_DROP_PRIORITY] = NULL};
+	const char *action = actions[request->wanted.verb];
+
+	if (action != NULL && (status == STATUS_OK || status == STATUS_UNKNOWN))
+		log_event(LOG_INFO, "member_change",
+		    "action=%s node=%s outcome=%s peer=" HOST_UID_FORMAT,
+		    action, request->wanted.name,
+		    status == STATUS_OK ? "done" : "unknown", request->uid);
+}
+
+static void
 answer(struct admin_request *request, enum status status, struct slice content)
 {
 	struct ipc_request *client = request->client;
 
+	log_change(request, status);
 	if (status != STATUS_OK && content.size > IPC_ERROR_BYTES_MAX)
 		content.size = IPC_ERROR_BYTES_MAX;
 	*request = (struct admin_request){.client = NULL};
@@ -144,18 +167,22 @@ end_late(struct admin_requests *requests, struct admin_request *request)
 
 /* A node that was removed knows so from those that are left. */
 static void
-answer_removed(struct admin_request *request, uint64_t self, bool has_lost)
+answer_removed(
+    struct admin_request *request, const struct replicator_status *status)
 {
-	const char *why = has_lost
-	    ? "this node restarted with an older copy of its disk, and does "
-	      "not participate in the cluster; use another node"
-	    : "this node was removed from its cluster; send the request to a "
-	      "member";
+	bool has_left = status->lost_index == 0 && !status->is_superseded;
+	const char *why = "this node was removed from its cluster; send the "
+			  "request to a member";
 
+	if (status->is_superseded)
+		why = REPLICATOR_SUPERSEDED_TEXT;
+	else if (status->lost_index != 0)
+		why = "this node restarted with an older copy of its disk, and "
+		      "does not participate in the cluster; use another node";
 	if (request->wanted.verb == CLUSTER_STATUS)
 		request->deadline_ms = 0;
 	else if (request->wanted.verb == CLUSTER_REMOVE &&
-	    request->wanted.id == self && !has_lost)
+	    request->wanted.id == status->id && has_left)
 		answer(request, STATUS_OK, SLICE_EMPTY);
 	else
 		answer(request, STATUS_CONFLICT, slice_of_string(why));
@@ -170,7 +197,7 @@ pursue(struct admin_requests *requests, struct admin_request *request)
 
 	replicator_status(requests->actions.replicator, &status);
 	if (status.is_removed)
-		answer_removed(request, status.id, status.lost_index != 0);
+		answer_removed(request, &status);
 	if (request->client == NULL)
 		return;
 	if (now_ms >= request->deadline_ms) {
@@ -179,10 +206,8 @@ pursue(struct admin_requests *requests, struct admin_request *request)
 	}
 	if (now_ms < request->due_ms)
 		return;
-	whom = request->wanted.verb == CLUSTER_RESTART ||
-		request->wanted.verb == CLUSTER_NODE
-	    ? request->wanted.id
-	    : status.leader;
+	whom = cluster_request_is_local(&request->wanted) ? request->wanted.id
+							  : status.leader;
 	if (whom == status.id) {
 		act_here(requests, request);
 	} else if (whom != 0) {
@@ -228,7 +253,9 @@ void
 admin_requests_add(struct admin_requests *requests, struct ipc_request *client,
     struct slice payload)
 {
-	struct admin_request request = {.client = client, .payload = payload};
+	struct admin_request request = {.client = client,
+	    .payload = payload,
+	    .uid = ipc_request_uid(client)};
 	struct replicator_status status;
 	struct error err;
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/check.h"
+#include "common/ipc/cluster_report.h"
 
 static enum change
 refuse(enum status status)
@@ -52,10 +53,10 @@ plan_add(const struct change_view *view, const struct cluster_request *request,
 static bool
 is_up_to_date(const struct change_view *view, size_t place)
 {
-	uint64_t match = view->members[place].match_index;
+	const struct replicator_member *member = &view->members[place];
 
-	return match > 0 && match + 1 >= view->first_index &&
-	    match + CHANGE_LAG_MAX >= view->last_index;
+	return member->match_index + 1 >= view->first_index &&
+	    replicator_member_is_current(member);
 }
 
 static enum change
@@ -131,6 +132,20 @@ check_quorum(const struct change_view *view, uint64_t gone, struct error *err)
 	return STATUS_OK;
 }
 
+/* The leader stays until another voter's store could answer the writes. */
+static enum change
+plan_handover(const struct change_view *view, struct error *err)
+{
+	for (size_t i = 0; i < view->now.count; i++)
+		if (view->now.servers[i].role == SERVER_VOTER &&
+		    view->now.servers[i].id != view->self &&
+		    view->members[i].is_up &&
+		    view->members[i].store_lag_ms <= CLUSTER_STORE_LAG_MS_MAX)
+			return CHANGE_LEADER;
+	return refuse(error_set(
+	    err, STATUS_BUSY, "no other voter has applied the log so far"));
+}
+
 static enum change
 plan_demote(const struct change_view *view,
     const struct cluster_request *request, struct configuration *next,
@@ -143,7 +158,7 @@ plan_demote(const struct change_view *view,
 	if (check_quorum(view, server->id, err) != STATUS_OK)
 		return refuse(err->code);
 	if (server->id == view->self)
-		return CHANGE_LEADER;
+		return plan_handover(view, err);
 	next->servers[server - next->servers].role = SERVER_STANDBY;
 	return CHANGE_MEMBERS;
 }
@@ -168,7 +183,7 @@ plan_remove(const struct change_view *view,
 	    check_quorum(view, server->id, err) != STATUS_OK)
 		return refuse(err->code);
 	if (server->id == view->self)
-		return CHANGE_LEADER;
+		return plan_handover(view, err);
 	place = (size_t)(server - next->servers);
 	next->count--;
 	memmove(&next->servers[place], server + 1,

@@ -14,9 +14,6 @@
 #include "common/ipc/cluster_request.h"
 #include "replicator/node/replicator.h"
 
-/* A stand-by that lacks more than this of the log is not made a voter. */
-#define CHANGE_LAG_MAX 256
-
 /* How the cluster stands, as its leader sees it. */
 struct change_view {
 	uint64_t self;

@@ -6,16 +6,25 @@
 struct listing {
 	const char *self;
 	struct peers *peers;
-	struct name_set *listed;
+	struct member_list *listed;
 };
 
+bool
+member_list_has(const struct member_list *list, const char *name)
+{
+	return name_set_has(&list->voters, name) ||
+	    name_set_has(&list->non_voters, name);
+}
+
 static void
-add_name(struct name_set *names, const char *name)
+add_name(struct member_list *list, const char *name)
 {
 	struct error err;
 
-	/* peers_parse() has checked the names and their number. */
-	CHECK(name_set_add(names, slice_of_string(name), &err) == STATUS_OK);
+	/* peers_parse_file() has checked the names and their number. */
+	if (!name_set_has(&list->non_voters, name))
+		CHECK(name_set_add(&list->voters, slice_of_string(name),
+			  &err) == STATUS_OK);
 }
 
 static enum status
@@ -27,7 +36,8 @@ parse_file(void *context, struct slice content, struct error *err)
 	if (peers_parse_file(content, listing->self, &parsed, err) != STATUS_OK)
 		return err->code;
 	*listing->peers = parsed;
-	listing->listed->count = 0;
+	*listing->listed =
+	    (struct member_list){.non_voters = parsed.non_voters};
 	for (size_t i = 0; i < parsed.count; i++)
 		add_name(listing->listed, parsed.peers[i].name);
 	if (parsed.lists_self)
@@ -47,7 +57,7 @@ describe_file(const char *path, struct listing *listing)
 
 enum status
 members_file_read(const char *path, const char *self, struct peers *peers,
-    struct name_set *listed, struct error *err)
+    struct member_list *listed, struct error *err)
 {
 	struct listing listing = {self, peers, listed};
 	const struct accepted_file file = describe_file(path, &listing);
@@ -60,7 +70,7 @@ members_file_read(const char *path, const char *self, struct peers *peers,
 
 enum status
 members_file_read_or_copy(const char *path, const char *self,
-    struct peers *peers, struct name_set *listed, struct error *err)
+    struct peers *peers, struct member_list *listed, struct error *err)
 {
 	struct listing listing = {self, peers, listed};
 	const struct accepted_file file = describe_file(path, &listing);

@@ -6,6 +6,7 @@
 #include "common/codec/json_text.h"
 #include "replicator/apply/applier.h"
 #include "replicator/audit/verdict.h"
+#include "replicator/membership/members_file.h"
 #include "replicator/node/replicator.h"
 #include "replicator/repair/audit.h"
 #include "replicator/snapshots/fetcher.h"
@@ -70,7 +71,7 @@ describe_ports(const struct hello *hello, struct buffer *json)
 
 static void
 describe_members(const struct node_parts *parts, const struct hello *own,
-    const uint64_t *lags_ms, struct buffer *json)
+    struct buffer *json)
 {
 	const struct verdict *verdict = audit_verdict(parts->audit);
 	struct replicator_member member;
@@ -85,7 +86,10 @@ describe_members(const struct node_parts *parts, const struct hello *own,
 		    json, "role", member_words[member.server->role]);
 		json_member_number(json, "match_index", member.match_index);
 		json_member_number(json, "lag_bytes", member.lag_bytes);
-		json_member_number(json, "lag_ms", lags_ms[i]);
+		json_member_number(json, "lag_ms", member.lag_ms);
+		json_member_number(json, "store_lag_ms", member.store_lag_ms);
+		json_member_number(
+		    json, "leader_priority", member.hello->leader_priority);
 		buffer_printf(
 		    json, ",\"up\":%s", member.is_up ? "true" : "false");
 		json_member_number(
@@ -163,7 +167,7 @@ describe_troubles(
 		/* The members file may have dropped it since the start. */
 		if (buffer_size(&text) == 0 ||
 		    (parts->listed != NULL &&
-			!name_set_has(parts->listed, name)))
+			!member_list_has(parts->listed, name)))
 			continue;
 		buffer_printf(json, "%s{\"peer\":", comma);
 		json_text_append(json, slice_of_string(name));
@@ -197,28 +201,37 @@ describe_copy(const struct fetcher *fetcher, struct buffer *json)
 }
 
 static void
-describe_members_file(
-    const struct node_parts *parts, uint64_t self, struct buffer *json)
+describe_names(
+    const char *field, const struct name_set *names, struct buffer *json)
 {
-	struct replicator_member member;
-	bool is_voter =
-	    replicator_find_member(parts->replicator, self, &member) &&
-	    member.server->role == SERVER_VOTER;
-
-	buffer_printf(json, ",\"awaits_promotion\":%s,\"listed\":[",
-	    is_voter ? "false" : "true");
-	for (size_t i = 0; i < parts->listed->count; i++) {
+	buffer_printf(json, ",\"%s\":[", field);
+	for (size_t i = 0; i < names->count; i++) {
 		if (i > 0)
 			buffer_append_byte(json, ',');
-		json_text_append(
-		    json, slice_of_string(parts->listed->names[i]));
+		json_text_append(json, slice_of_string(names->names[i]));
 	}
 	buffer_append_byte(json, ']');
 }
 
+static void
+describe_members_file(
+    const struct node_parts *parts, uint64_t self, struct buffer *json)
+{
+	struct replicator_member member;
+	bool has_role =
+	    replicator_find_member(parts->replicator, self, &member) &&
+	    (member.server->role == SERVER_VOTER ||
+		name_set_has(&parts->listed->non_voters, parts->name));
+
+	buffer_printf(
+	    json, ",\"awaits_promotion\":%s", has_role ? "false" : "true");
+	describe_names("listed", &parts->listed->voters, json);
+	describe_names("listed_non_voters", &parts->listed->non_voters, json);
+}
+
 void
-node_report(const struct node_parts *parts, const uint64_t *lags_ms,
-    bool has_caught_up, struct buffer *json)
+node_report(
+    const struct node_parts *parts, bool has_caught_up, struct buffer *json)
 {
 	struct replicator *replicator = parts->replicator;
 	struct replicator_status status;
@@ -258,9 +271,11 @@ node_report(const struct node_parts *parts, const uint64_t *lags_ms,
 	describe_copy(parts->fetcher, json);
 	if (parts->listed != NULL)
 		describe_members_file(parts, status.id, json);
+	if (status.is_superseded)
+		buffer_printf(json, ",\"superseded\":true");
 	buffer_printf(json, ",\"removed\":%s,\"members\":[",
 	    status.is_removed && status.lost_index == 0 ? "true" : "false");
-	describe_members(parts, status.hello, lags_ms, json);
+	describe_members(parts, status.hello, json);
 	buffer_printf(json, "],\"strangers\":[");
 	describe_strangers(replicator, status.cluster_id, json);
 	buffer_printf(json, "],\"troubles\":[");

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/mem.h"
 #include "common/ipc/cluster_report.h"
 #include "common/ipc/lease_page.h"
@@ -42,24 +43,15 @@ static_assert(METRIC_PEER_COUNT >= CONFIGURATION_SERVERS_MAX &&
 	METRIC_PEER_BYTES_MAX >= NODE_NAME_BYTES_MAX,
     "every peer has its place");
 
-/* Up to `index` the log went at `at_ms`; the peer lacked something of it. */
-struct lag_mark {
-	uint64_t id; /* of the peer */
-	uint64_t index;
-	uint64_t at_ms;
-};
-
 struct node_status {
 	struct loop *loop;
 	struct node_parts parts;
 	struct loop_timer *timer;
-	struct lag_mark marks[CONFIGURATION_SERVERS_MAX];
-	/* For how long each peer has lacked something; 0: it does not. */
-	uint64_t lags_ms[CONFIGURATION_SERVERS_MAX];
 	struct log_limiter clock_limiter;
 	uint64_t leader; /* the last one that was known */
 	uint64_t leaderless_ms; /* since when no leader is reachable, or 0 */
 	struct catch_up catch_up;
+	bool has_been_current; /* since the start */
 	uint64_t reported_ms;
 	struct buffer report;
 	struct load_meter *load_meter;
@@ -92,33 +84,17 @@ measure_clock(struct node_status *status)
 		    error_ms, own_ms > wall_ms ? "ahead of" : "behind");
 }
 
-/* The lag's resolution is the interval between calls. */
-static uint64_t
-measure_lag(struct lag_mark *mark, const struct replicator_member *member,
-    uint64_t last_index, uint64_t now_ms)
-{
-	uint64_t match = member->match_index;
-
-	if (mark->id != member->server->id || match >= mark->index)
-		*mark =
-		    (struct lag_mark){member->server->id, last_index, now_ms};
-	return match < last_index ? now_ms - mark->at_ms : 0;
-}
-
 static void
-measure_peer(struct node_status *status, unsigned place,
-    const struct replicator_member *member, uint64_t last_index)
+measure_peer(
+    unsigned place, const struct replicator_member *member, uint64_t last_index)
 {
-	uint64_t lag_ms = measure_lag(&status->marks[place], member, last_index,
-	    loop_now_ms(status->loop));
-
-	status->lags_ms[place] = lag_ms;
 	metrics_set(METRIC_PEER_UP, place, 0, member->is_up);
 	metrics_set(METRIC_PEER_LAG, place, 0,
 	    last_index > member->match_index ? last_index - member->match_index
 					     : 0);
 	metrics_set(METRIC_PEER_LAG_BYTES, place, 0, member->lag_bytes);
-	metrics_set(METRIC_PEER_LAG_SECONDS, place, 0, lag_ms * NS_PER_MS);
+	metrics_set(
+	    METRIC_PEER_LAG_SECONDS, place, 0, member->lag_ms * NS_PER_MS);
 	metrics_set(
 	    METRIC_PEER_ROUND_TRIP, place, 0, member->link.round_trip_ns);
 	metrics_name_peer(place, member->server->name);
@@ -133,14 +109,30 @@ measure_peers(struct node_status *status, const struct replicator_status *node)
 	    : 0;
 
 	for (unsigned i = 0; i < CONFIGURATION_SERVERS_MAX; i++) {
-		if (i < count && !members[i].is_self) {
-			measure_peer(status, i, &members[i], node->last_index);
-			continue;
-		}
-		metrics_name_peer(i, "");
-		status->marks[i] = (struct lag_mark){0};
-		status->lags_ms[i] = 0;
+		if (i < count && !members[i].is_self)
+			measure_peer(i, &members[i], node->last_index);
+		else
+			metrics_name_peer(i, "");
 	}
+}
+
+/*
+ * The node may have been down for long. So until it has caught up once, only
+ * the time of its last applied entry shows how old its data is.
+ */
+static void
+measure_own_lag(struct node_status *status, uint64_t applied_index)
+{
+	uint64_t lag_ms =
+	    replicator_lag_ms(status->parts.replicator, applied_index);
+	uint64_t applied_ms = writes_clock_ms(status->parts.writes);
+
+	status->has_been_current |= catch_up_is_done(&status->catch_up);
+	if (!status->has_been_current && applied_ms != 0)
+		lag_ms = u64_max(lag_ms,
+		    u64_excess(clock_wall_ms(&clock_system), applied_ms));
+	replicator_note_store_lag(status->parts.replicator, lag_ms);
+	metrics_set(METRIC_REPLICATION_LAG, 0, 0, lag_ms * NS_PER_MS);
 }
 
 static void
@@ -228,6 +220,8 @@ measure(struct node_status *status)
 	publish_isolation(status, has_leader);
 	if (has_leader && !is_standalone)
 		measure_catch_up(status, applied);
+	if (node.role != REPLICATOR_FORMING)
+		measure_own_lag(status, applied);
 	metrics_set(METRIC_CERTIFICATE_END, 0, 0,
 	    node.hello->certificate_end_s * 1000 * NS_PER_MS);
 	metrics_set(METRIC_COMMIT_INDEX, 0, 0, node.commit_index);
@@ -305,8 +299,7 @@ node_status_create(struct loop *loop, const struct node_parts *parts)
 void
 node_status_report(const struct node_status *status, struct buffer *json)
 {
-	node_report(&status->parts, status->lags_ms,
-	    catch_up_is_done(&status->catch_up), json);
+	node_report(&status->parts, catch_up_is_done(&status->catch_up), json);
 }
 
 bool

@@ -16,7 +16,7 @@
 struct applier;
 struct audit;
 struct loop;
-struct name_set;
+struct member_list;
 struct node_status;
 struct replicator;
 struct fetcher;
@@ -35,7 +35,7 @@ struct node_parts {
 	const struct writes *writes;
 	const struct fetcher *fetcher;
 	const struct audit *audit;
-	const struct name_set *listed; /* by the members file; NULL: none */
+	const struct member_list *listed; /* by the members file; NULL: none */
 };
 
 struct node_status *

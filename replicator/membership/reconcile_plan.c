@@ -15,27 +15,52 @@ propose(const struct change_view *view, enum cluster_verb verb, uint64_t id,
 	return change_plan(view, out, &next, &refusal) != CHANGE_REFUSED;
 }
 
-/* Removes an unlisted member that is up, or one that is down. */
 static bool
-plan_removal(const struct reconcile_input *input, bool is_up,
+has_enough_listed_voters(const struct reconcile_input *input)
+{
+	const struct configuration *members = &input->view.now;
+	size_t count = 0;
+
+	for (size_t i = 0; i < members->count; i++)
+		count += members->servers[i].role == SERVER_VOTER &&
+		    name_set_has(
+			&input->listed->voters, members->servers[i].name);
+	return count >= RECONCILE_VOTERS_MIN;
+}
+
+enum member_group {
+	GROUP_DOWN,
+	GROUP_FOLLOWERS,
+	GROUP_LEADER
+};
+
+static enum member_group
+group_of(const struct change_view *view, size_t place)
+{
+	if (view->now.servers[place].id == view->self)
+		return GROUP_LEADER;
+	return view->members[place].is_up ? GROUP_FOLLOWERS : GROUP_DOWN;
+}
+
+/* Removes an unlisted member of the group, or demotes a listed non-voter. */
+static bool
+plan_removal(const struct reconcile_input *input, enum member_group group,
     struct cluster_request *out)
 {
 	const struct change_view *view = &input->view;
-	size_t listed_voters = 0;
 
-	for (size_t i = 0; i < view->now.count; i++)
-		listed_voters += view->now.servers[i].role == SERVER_VOTER &&
-		    name_set_has(input->listed, view->now.servers[i].name);
 	for (size_t i = 0; i < view->now.count; i++) {
 		const struct server *server = &view->now.servers[i];
+		bool is_listed = member_list_has(input->listed, server->name);
 
-		if (view->members[i].is_up != is_up ||
-		    name_set_has(input->listed, server->name) ||
-		    (server->role == SERVER_VOTER &&
-			listed_voters < RECONCILE_VOTERS_MIN))
+		if (group_of(view, i) != group ||
+		    name_set_has(&input->listed->voters, server->name) ||
+		    (server->role == SERVER_VOTER
+			    ? !has_enough_listed_voters(input)
+			    : is_listed))
 			continue;
-		if (propose(
-			view, CLUSTER_REMOVE, server->id, server->name, out))
+		if (propose(view, is_listed ? CLUSTER_DEMOTE : CLUSTER_REMOVE,
+			server->id, server->name, out))
 			return true;
 	}
 	return false;
@@ -50,7 +75,7 @@ plan_join(const struct reconcile_input *input, const struct stranger *node,
 	const struct server *old =
 	    configuration_find_name(&view->now, node->name);
 
-	if (!node->is_admitted || !name_set_has(input->listed, node->name) ||
+	if (!node->is_admitted || !member_list_has(input->listed, node->name) ||
 	    configuration_find(&view->now, node->id) != NULL)
 		return false;
 	/* The node would refuse to give up data that only it has. */
@@ -69,10 +94,12 @@ reconcile_plan_next(
 	if (!input->view.is_settled)
 		return false;
 	/* Without a voter that is down, a quorum is never harder to reach. */
-	if (plan_removal(input, false, out))
+	if (plan_removal(input, GROUP_DOWN, out))
 		return true;
 	for (size_t i = 0; i < input->stranger_count; i++)
 		if (plan_join(input, input->strangers[i], out))
 			return true;
-	return plan_removal(input, true, out);
+	/* The leader is last, so that leadership moves only once. */
+	return plan_removal(input, GROUP_FOLLOWERS, out) ||
+	    plan_removal(input, GROUP_LEADER, out);
 }

@@ -47,6 +47,14 @@ reread_file(struct reconciler *reconciler)
 		    err.text);
 }
 
+static const char *
+step_event(enum cluster_verb verb)
+{
+	if (verb == CLUSTER_ADD)
+		return "adding_member";
+	return verb == CLUSTER_DEMOTE ? "demoting_member" : "removing_member";
+}
+
 static void
 change_members(
     struct reconciler *reconciler, const struct replicator_status *status)
@@ -68,9 +76,7 @@ change_members(
 	result = admin_requests_attempt(
 	    reconciler->options.requests, &request, &err);
 	if (result == STATUS_UNKNOWN)
-		log_event(LOG_INFO,
-		    request.verb == CLUSTER_ADD ? "adding_member"
-						: "removing_member",
+		log_event(LOG_INFO, step_event(request.verb),
 		    "node=%s id=%016" PRIx64, request.name, request.id);
 	else if (result == STATUS_CONFLICT &&
 	    may_warn(reconciler, &reconciler->refusal_limiter))
@@ -90,7 +96,7 @@ request_promotion(struct reconciler *reconciler, uint64_t self)
 
 	if (!replicator_find_member(options->replicator, self, &member) ||
 	    member.server->role == SERVER_VOTER ||
-	    !name_set_has(options->listed, options->name) ||
+	    !name_set_has(&options->listed->voters, options->name) ||
 	    admin_requests_is_draining(options->requests))
 		return;
 	memcpy(request.name, member.server->name, sizeof(request.name));

@@ -2,8 +2,8 @@
  * reconciler - keeps the membership equal to cluster.members_file.
  *
  * Every node rereads the file twice a second. The leader then takes the next
- * step of reconcile_plan.h. A listed member that is not a voter requests its
- * own promotion, unless `kvctl cluster drain` has demoted it since its start.
+ * step of reconcile_plan.h. A listed voter without a vote requests its own
+ * promotion, unless `kvctl cluster drain` has demoted it since its start.
  *
  * Failure    While the file is invalid, the last valid list stays in force.
  * Ownership  All options are borrowed.
@@ -14,14 +14,14 @@
 
 struct admin_requests;
 struct loop;
-struct name_set;
+struct member_list;
 struct reconciler;
 struct replicator;
 
 struct reconciler_options {
 	const char *path;
 	const char *name; /* of this node */
-	struct name_set *listed; /* as last read; updated by the reconciler */
+	struct member_list *listed; /* updated by the reconciler */
 	struct replicator *replicator;
 	struct admin_requests *requests;
 };

@@ -453,7 +453,8 @@ note_stranger(struct replicator *replicator,
 	 * One that would form a cluster of itself has data of its own, and says
 	 * which as soon as it knows that this node takes that.
 	 */
-	if (hello->names.count == 1 && hello->data == 0)
+	if (hello->names.count == 1 && hello->data == 0 &&
+	    name_set_has(&hello->names, hello->name))
 		return;
 	/* Others know it so before they hear that it is a member. */
 	if (message->is_trusted)
@@ -625,11 +626,14 @@ contacts_on_hello(
 
 	if (replicator->core == NULL || envelope->sender == self->id ||
 	    envelope->sender == 0 ||
-	    (is_formed &&
-		memcmp(envelope->cluster_id, self->charter.cluster_id,
-		    CLUSTER_ID_BYTES) != 0) ||
 	    hello_decode(message->body, &hello, &err) != STATUS_OK)
 		return;
+	if (is_formed &&
+	    memcmp(envelope->cluster_id, self->charter.cluster_id,
+		CLUSTER_ID_BYTES) != 0) {
+		supersession_on_outsider(replicator, message, &hello);
+		return;
+	}
 	complete(hello.address, message->host, address);
 	server = network_member(replicator, envelope->sender);
 	if (!message->is_trusted &&
@@ -660,6 +664,7 @@ contacts_on_hello(
 	contact->hello = hello;
 	releases_note(replicator, server->id, &hello);
 	admission_on_hello(replicator, message);
+	supersession_on_member(replicator, &hello);
 	if (hello.arriving_from == self->id &&
 	    core_heard(replicator->core, contact->hello_ms, server->id, &err) !=
 		STATUS_OK)

@@ -169,7 +169,8 @@ on_lease(void *context, const struct core_lease *lease)
 {
 	struct replicator *replicator = context;
 
-	if (replicator->options.lease_page != NULL)
+	if (replicator->options.lease_page != NULL &&
+	    !replicator->is_superseded)
 		lease_page_update(replicator->options.lease_page,
 		    lease->commit_index, lease->lease_ms);
 }
@@ -593,7 +594,10 @@ host_receive(struct replicator *replicator, uint64_t from, struct slice frame,
     struct error *err)
 {
 	struct error rejected;
+	uint64_t ignored;
 
+	if (from == replicator->leader && !core_frame_elects(frame, &ignored))
+		replicator->leader_heard_ms = replicator_now_ms(replicator);
 	/* It waits for its end. */
 	if ((divergence_holds(replicator) && !replicator->has_begun_anew) ||
 	    !elections_pass(&replicator->elections, frame))

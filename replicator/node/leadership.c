@@ -159,17 +159,40 @@ hand_over(struct replicator *replicator, const char *why, uint64_t now_ms)
 }
 
 void
+replicator_drop_priority(struct replicator *replicator)
+{
+	bootstrap_own_hello(replicator->bootstrap)->leader_priority = 0;
+}
+
+static void
+follow_preference(struct replicator *replicator, bool leads, uint64_t now_ms)
+{
+	uint64_t id =
+	    leads ? pick_target(replicator, TRANSFER_TO_PREFERRED) : 0;
+	struct error ignored;
+
+	if (leader_preference_is_due(
+		&replicator->preference, id != 0, now_ms) &&
+	    replicator_transfer(replicator, id, &ignored) == STATUS_OK)
+		log_event(LOG_INFO, "leadership_returned",
+		    "peer=%s text=\"it has a higher cluster.leader_priority\"",
+		    network_member(replicator, id)->name);
+}
+
+void
 leadership_tick(struct replicator *replicator)
 {
 	uint64_t now_ms = replicator_now_ms(replicator);
 	unsigned patience_ms = PATIENCE_TIMEOUTS *
 	    replicator->options.settings.election_timeout_ms;
+	bool leads = replicator_takes_part(replicator) &&
+	    core_state(replicator->core) == CORE_LEADER;
 	const char *why;
 
 	tell_of_log(replicator);
 	watch_disk(replicator, patience_ms);
-	if (!replicator_takes_part(replicator) ||
-	    core_state(replicator->core) != CORE_LEADER) {
+	follow_preference(replicator, leads, now_ms);
+	if (!leads) {
 		replicator->short_ms = 0;
 		return;
 	}

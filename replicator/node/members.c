@@ -1,8 +1,11 @@
 /* members - what this node knows of the members, itself among them. */
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/version.h"
+#include "common/ipc/cluster_report.h"
 #include "replicator/node/agreed_clock.h"
 #include "replicator/node/replicator_private.h"
+#include "replicator/node/transfer_target.h"
 
 const struct configuration *
 replicator_configuration(const struct replicator *replicator)
@@ -32,6 +35,60 @@ replicator_own_hello(const struct replicator *replicator)
 	return own;
 }
 
+void
+members_tick(struct replicator *replicator)
+{
+	struct replicator_member leader;
+
+	if (!replicator_takes_part(replicator))
+		return;
+	if (replicator_find_member(
+		replicator, core_leader(replicator->core), &leader) &&
+	    leader.is_up)
+		replicator->leader_index = leader.hello->held_index;
+	log_ages_note(&replicator->ages,
+	    u64_max(
+		replicator->leader_index, core_last_index(replicator->core)),
+	    replicator_now_ms(replicator));
+}
+
+uint64_t
+replicator_lag_ms(const struct replicator *replicator, uint64_t applied_index)
+{
+	uint64_t now_ms = replicator_now_ms(replicator);
+	uint64_t silence_ms = now_ms - replicator->leader_heard_ms;
+	uint64_t lag_ms;
+
+	if (replicator->core == NULL)
+		return 0;
+	lag_ms = log_ages_lag_ms(&replicator->ages, applied_index, now_ms);
+	return replicator->role != REPLICATOR_LEADER &&
+		silence_ms > replicator->options.settings.election_timeout_ms
+	    ? u64_max(lag_ms, silence_ms)
+	    : lag_ms;
+}
+
+void
+replicator_note_store_lag(struct replicator *replicator, uint64_t lag_ms)
+{
+	bootstrap_own_hello(replicator->bootstrap)->store_lag_ms =
+	    (uint32_t)u64_min(lag_ms, UINT32_MAX);
+}
+
+/* A new leader knows the log of a member that is down only from its HELLOs. */
+static uint64_t
+measure_lag(
+    const struct replicator *replicator, const struct replicator_member *member)
+{
+	size_t peer = contacts_find(replicator, member->server->id);
+	uint64_t index = member->match_index;
+
+	if (index == 0 && peer < TRANSPORT_PEERS_MAX)
+		index = replicator->contacts[peer].hello.held_index;
+	return log_ages_lag_ms(
+	    &replicator->ages, index, replicator_now_ms(replicator));
+}
+
 bool
 replicator_member(
     struct replicator *replicator, size_t place, struct replicator_member *out)
@@ -51,17 +108,22 @@ replicator_member(
 		out->match_index = core_last_index(replicator->core);
 		out->incarnation = replicator->incarnation;
 		out->hello = replicator_own_hello(replicator);
+		out->store_lag_ms = out->hello->store_lag_ms;
 		out->features = hello_features(out->hello);
 		return true;
 	}
 	out->match_index = core_match_index(replicator->core, out->server->id);
 	if (core_leader(replicator->core) ==
-	    bootstrap_replica(replicator->bootstrap)->id)
+	    bootstrap_replica(replicator->bootstrap)->id) {
 		out->lag_bytes =
 		    entry_log_bytes_behind(replicator->log, out->match_index);
+		out->lag_ms = measure_lag(replicator, out);
+	}
 	peer = contacts_find(replicator, out->server->id);
 	out->has_peer = peer < TRANSPORT_PEERS_MAX;
 	if (out->has_peer) {
+		out->store_lag_ms =
+		    replicator->contacts[peer].hello.store_lag_ms;
 		transport_peer_status(replicator->transport, peer, &out->link);
 		/* Of one whose disk is an older copy nothing can be had. */
 		out->is_up = contacts_is_up(replicator, peer) &&
@@ -77,6 +139,14 @@ replicator_member(
 	out->features =
 	    releases_features(replicator, out->server->id, out->hello);
 	return true;
+}
+
+bool
+replicator_member_is_current(const struct replicator_member *member)
+{
+	return member->match_index > 0 &&
+	    member->lag_ms <= CLUSTER_CURRENT_LAG_MS &&
+	    member->lag_bytes <= TRANSFER_LAG_BYTES_MAX;
 }
 
 size_t

@@ -88,13 +88,14 @@ introduce(struct replicator *replicator)
 }
 
 static void
-describe_ports(const struct replicator_options *options, struct hello *hello)
+describe_options(const struct replicator_options *options, struct hello *hello)
 {
 	hello_set_client_addresses(hello, options->cluster_address,
 	    options->sentinel_address, options->master_address,
 	    options->status_address);
 	hello_set_shard_addresses(
 	    hello, options->tcp_address, options->http_address);
+	hello->leader_priority = options->leader_priority;
 	hello->reports_replica = options->reports_replica;
 	hello->has_shards_enabled = options->has_shards_enabled;
 }
@@ -159,6 +160,27 @@ compare_lists(const struct replicator *replicator)
 	buffer_deinit(&text);
 }
 
+static void
+log_members(const struct configuration *configuration)
+{
+	struct buffer voters = {0};
+	struct buffer others = {0};
+
+	for (size_t i = 0; i < configuration->count; i++) {
+		const struct server *server = &configuration->servers[i];
+		struct buffer *list =
+		    server->role == SERVER_VOTER ? &voters : &others;
+
+		buffer_printf(list, "%s%s", buffer_size(list) > 0 ? "," : "",
+		    server->name);
+	}
+	log_event(LOG_INFO, "members", "voters=%.*s non_voters=\"%.*s\"",
+	    (int)buffer_size(&voters), buffer_slice(&voters).data,
+	    (int)buffer_size(&others), buffer_slice(&others).data);
+	buffer_deinit(&voters);
+	buffer_deinit(&others);
+}
+
 void
 network_update(struct replicator *replicator)
 {
@@ -170,6 +192,7 @@ network_update(struct replicator *replicator)
 	 */
 	memset(replicator->strangers, 0, sizeof(replicator->strangers));
 	contacts_update(replicator);
+	log_members(core_configuration(replicator->core));
 	if (!replicator->options.has_members_file)
 		compare_lists(replicator);
 }
@@ -459,8 +482,10 @@ on_tick(void *context)
 
 	if (replicator->failure.code != STATUS_OK)
 		return;
+	members_tick(replicator);
 	leadership_tick(replicator);
 	note_state(replicator);
+	supersession_tick(replicator);
 	releases_tick(replicator);
 	admission_update(replicator);
 	if (bootstrap_tick(replicator->bootstrap, &err) != STATUS_OK ||
@@ -522,7 +547,7 @@ load_identity(struct replicator *replicator, struct error *err)
 	if (bootstrap_create(&options, &host, &replica, &replicator->bootstrap,
 		err) != STATUS_OK)
 		return err->code;
-	describe_ports(
+	describe_options(
 	    &replicator->options, bootstrap_own_hello(replicator->bootstrap));
 	return STATUS_OK;
 }
@@ -563,6 +588,7 @@ network_start(struct replicator *replicator, struct error *err)
 	if (is_formed(replicator)) {
 		contacts_recall(replicator);
 		memory_recall(replicator);
+		supersession_recall(replicator);
 	}
 	if (after_forming(replicator, err) != STATUS_OK)
 		return err->code;

@@ -97,6 +97,7 @@ replicator_create(struct loop *loop, const struct replicator_options *options,
 	    strlen(options->directory) + 1);
 	replicator->handed_index = options->applied_index;
 	replicator->started_ms = clock_monotonic_ms(options->clock);
+	replicator->leader_heard_ms = replicator->started_ms;
 	replicator->settle =
 	    (struct loop_task){.run = on_turn_end, .context = replicator};
 	submissions_init(&replicator->submissions);
@@ -166,7 +167,8 @@ replicator_leave(struct replicator *replicator)
 void
 replicator_rejoin(struct replicator *replicator)
 {
-	if (!replicator->is_removed || memory_is_marked(replicator))
+	if (!replicator->is_removed || replicator->is_superseded ||
+	    memory_is_marked(replicator))
 		return;
 	log_event(LOG_INFO, "rejoined",
 	    "text=\"this node is a member of the cluster again\"");
@@ -216,6 +218,32 @@ log_role(const struct replicator *replicator)
 	    replicator->leader);
 }
 
+/* The duration counts from the last sign of life of the previous leader. */
+static void
+log_election(struct replicator *replicator)
+{
+	const struct server *leader =
+	    network_member(replicator, replicator->leader);
+	uint64_t now_ms = replicator_now_ms(replicator);
+	uint64_t duration_ms = now_ms - replicator->leader_heard_ms;
+	bool is_failover = replicator->elected_term != 0 &&
+	    duration_ms >= replicator->options.settings.election_timeout_ms;
+	uint64_t suppressed = 0;
+
+	replicator->leader_heard_ms = now_ms;
+	if (replicator->term == replicator->elected_term)
+		return;
+	replicator->elected_term = replicator->term;
+	if (!is_failover ||
+	    log_slow_limiter_pass(
+		&replicator->failovers, now_ms, duration_ms, &suppressed))
+		log_event(is_failover ? LOG_WARN : LOG_INFO, "leader_elected",
+		    "leader=%s term=%" PRIu64 " duration_ms=%" PRIu64
+		    " suppressed=%" PRIu64,
+		    leader != NULL ? leader->name : "?", replicator->term,
+		    duration_ms, suppressed);
+}
+
 static void
 tell_role(struct replicator *replicator)
 {
@@ -234,11 +262,14 @@ tell_role(struct replicator *replicator)
 	if (replicator->role == REPLICATOR_LEADER) {
 		submissions_orphan(&replicator->submissions);
 		replicator->judged_index = 0;
+		replicator->leader_heard_ms = replicator_now_ms(replicator);
 	}
 	replicator->role = role;
 	replicator->term = term;
 	replicator->leader = leader;
 	log_role(replicator);
+	if (leader != 0)
+		log_election(replicator);
 	handlers->on_change(handlers->context, REPLICATOR_ROLE);
 }
 
@@ -636,7 +667,8 @@ replicator_send(struct replicator *replicator, uint64_t to,
 	if (replicator->failure.code != STATUS_OK)
 		return;
 	/* These stay in order, however large they are. */
-	contacts_send(replicator, to, kind, body, kind == ENVELOPE_PUBSUB);
+	contacts_send(replicator, to, kind, body,
+	    kind == ENVELOPE_PUBSUB || kind == ENVELOPE_PIECE);
 }
 
 static void
@@ -654,6 +686,7 @@ describe_core(
 	    (leader < TRANSPORT_PEERS_MAX &&
 		contacts_is_up(replicator, leader));
 	out->is_removed = replicator->is_removed;
+	out->is_superseded = replicator->is_superseded;
 	out->lost_index = replicator->lost_index;
 	out->is_changing = core_configuration_index(replicator->core) >
 	    core_commit_index(replicator->core);

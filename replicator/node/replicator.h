@@ -105,6 +105,7 @@ struct replicator_options {
 	bool has_shards_enabled;
 	uint64_t instance_id; /* as in struct own_data */
 	bool reports_replica; /* as in struct hello */
+	uint32_t leader_priority; /* likewise */
 	const struct tls_files *tls; /* NULL: no certificates */
 	bool is_tls_optional; /* peers may lack certificates */
 	bool requires_key; /* see replicator_require_key() */
@@ -146,6 +147,10 @@ enum replicator_role {
 
 const char *replicator_role_name(enum replicator_role role);
 
+#define REPLICATOR_SUPERSEDED_TEXT                                      \
+	"this node's cluster was replaced by kvctl cluster recover on " \
+	"another node; use the new cluster"
+
 struct replicator_status {
 	enum replicator_role role;
 	uint64_t id;
@@ -160,6 +165,7 @@ struct replicator_status {
 	 * has is of the past.
 	 */
 	bool is_removed;
+	bool is_superseded; /* removed, because a recovered cluster took over */
 	/*
 	 * Not 0: it takes no part since its disk is an older copy, and up to
 	 * here it had acknowledged the log.
@@ -195,6 +201,8 @@ struct replicator_member {
 	const struct server *server; /* borrowed until the next turn */
 	uint64_t match_index; /* of self, or known to the leader; else 0 */
 	uint64_t lag_bytes; /* of the leader's log, what it lacks; else 0 */
+	uint64_t lag_ms; /* the age of the oldest such entry */
+	uint64_t store_lag_ms; /* as it reports in its HELLO */
 	bool is_self;
 	/* What it said of itself; borrowed likewise. Zeroes: nothing yet */
 	const struct hello *hello;
@@ -207,6 +215,12 @@ struct replicator_member {
 	bool has_peer; /* there is an address for it, and this is valid: */
 	struct transport_peer_status link;
 };
+
+/*
+ * Returns true if the member lags so little that it can vote or lead. A distant
+ * member of a busy cluster always lacks many entries, so they are not counted.
+ */
+bool replicator_member_is_current(const struct replicator_member *member);
 
 #define STRANGERS_MAX 8
 
@@ -359,7 +373,7 @@ bool replicator_has_turn(struct replicator *replicator);
  */
 void replicator_skip(struct replicator *replicator, uint64_t index);
 
-/* Sends to another member; it may get lost. PUBSUBs stay in order. */
+/* Sends to another member; it may get lost. PUBSUB and PIECE stay in order. */
 void replicator_send(struct replicator *replicator, uint64_t to,
     enum envelope_kind kind, struct slice body);
 
@@ -390,6 +404,13 @@ replicator_stranger(const struct replicator *replicator, size_t place);
  * voters: then by theirs. False: too few of them are known to tell.
  */
 bool replicator_wall_ms(const struct replicator *replicator, uint64_t *out);
+
+/*
+ * Returns the age of the oldest entry after `applied_index`, or the time
+ * without a leader if that is longer. Neither exceeds the time since the start.
+ */
+uint64_t
+replicator_lag_ms(const struct replicator *replicator, uint64_t applied_index);
 
 /* The name of a listed peer; NULL behind the last one. */
 const char *replicator_peer(const struct replicator *replicator, size_t peer);
@@ -429,6 +450,12 @@ void replicator_meet(struct replicator *replicator, uint64_t id,
  */
 enum status replicator_transfer(
     struct replicator *replicator, uint64_t id, struct error *err) MUST_CHECK;
+
+/* Announces how far this node's store is behind. */
+void replicator_note_store_lag(struct replicator *replicator, uint64_t lag_ms);
+
+/* Announces the leader priority 0 from now on. */
+void replicator_drop_priority(struct replicator *replicator);
 
 /*
  * Returns NOT_LEADER, with the remedy, if writes are refused because the node

@@ -3,8 +3,9 @@
  * answers, host.c does what the core asks for, network.c keeps the links,
  * contacts.c the addresses, and admission.c the cluster key. members.c,
  * memory.c and releases.c track the members, their disks and their features.
- * leadership.c hands over, divergence.c compares logs, and growth.c keeps the
- * quorum of a growing cluster. Together they exceed the limit of a file.
+ * leadership.c hands over, divergence.c compares logs, growth.c keeps the
+ * quorum of a growing cluster, and supersession.c stops a replaced one.
+ * Together they exceed the limit of a file.
  */
 #ifndef REPLICATOR_NODE_REPLICATOR_PRIVATE_H
 #define REPLICATOR_NODE_REPLICATOR_PRIVATE_H
@@ -18,6 +19,8 @@
 #include "replicator/bootstrap/first_log.h"
 #include "replicator/node/elections.h"
 #include "replicator/node/hint_writer.h"
+#include "replicator/node/leader_preference.h"
+#include "replicator/node/log_ages.h"
 #include "replicator/node/replicator.h"
 #include "replicator/protocol/roster.h"
 #include "replicator/transport/tcp_transport.h"
@@ -103,6 +106,13 @@ struct replicator {
 	uint32_t short_ms; /* for so long it led with less room than another */
 	uint64_t yield_ms; /* when it may give leadership up again */
 	struct log_limiter yield_limiter;
+	struct leader_preference preference;
+	struct log_ages ages;
+	uint64_t leader_index; /* the last that a leader is known to have */
+	uint64_t leader_heard_ms; /* when a leader's frame last arrived */
+
+	uint64_t elected_term; /* the last whose leader was logged */
+	struct log_slow_limiter failovers;
 
 	uint64_t started_ms;
 	uint64_t lost_index; /* see memory_compare(); 0: it has lost nothing */
@@ -112,6 +122,8 @@ struct replicator {
 	uint64_t diverged_index; /* what is up to there is to be given up */
 	bool has_begun_anew; /* since then: the store was put aside */
 	bool is_removed; /* the others have gone on without it, or are to */
+	struct server_set superseded; /* the clusters that are */
+	bool is_superseded; /* see supersession.c; implies is_removed */
 	bool has_told_removal;
 	uint64_t roster_index; /* of the last ROSTER that decided is_removed */
 
@@ -175,6 +187,19 @@ void replicator_note_quorum(struct replicator *replicator, uint64_t index);
 
 /* members.c: of this server's and those that the others are set to. */
 struct cluster_settings members_settings(struct replicator *replicator);
+/* Samples the end of the log, for the members' lag. Call at each tick. */
+void members_tick(struct replicator *replicator);
+
+/* supersession.c: loads the superseded clusters; there is a charter. */
+void supersession_recall(struct replicator *replicator);
+/* Call at each tick, before the HELLOs. */
+void supersession_tick(struct replicator *replicator);
+/* Takes the list of another member of this cluster. */
+void supersession_on_member(
+    struct replicator *replicator, const struct hello *hello);
+/* Handles a HELLO from a node of another cluster. */
+void supersession_on_outsider(struct replicator *replicator,
+    const struct transport_message *message, const struct hello *hello);
 
 /* growth.c: returns true while clients' writes are refused. */
 bool growth_lacks_voters(const struct replicator *replicator);

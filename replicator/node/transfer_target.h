@@ -15,9 +15,16 @@
 
 struct replicator_member;
 
+/*
+ * A member that lacks more gets it too late: a transfer is given up after an
+ * election timeout, and nothing is proposed meanwhile.
+ */
+#define TRANSFER_LAG_BYTES_MAX ((uint64_t)64 << 20)
+
 enum transfer_choice {
 	TRANSFER_TO_BEST, /* of the others */
 	TRANSFER_TO_BETTER, /* if it is better off than the leader */
+	TRANSFER_TO_PREFERRED, /* if it is well, and has a higher priority */
 };
 
 /*

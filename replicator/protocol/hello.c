@@ -103,6 +103,9 @@ encode_load_fields(const struct hello *hello, struct buffer *out)
 	sized_append(out, slice_of_string(hello->tcp_address));
 	sized_append(out, slice_of_string(hello->http_address));
 	u64_append(out, hello->has_shards_enabled);
+	u32_append(out, hello->leader_priority);
+	u32_append(out, hello->store_lag_ms);
+	server_set_encode(&hello->superseded, out);
 }
 
 void
@@ -239,7 +242,11 @@ decode_tail(struct slice body, struct hello *out)
 	    (body.size == 0 ||
 		(decode_address(&body, out->tcp_address) &&
 		    decode_address(&body, out->http_address) &&
-		    decode_flag(&body, &out->has_shards_enabled)));
+		    decode_flag(&body, &out->has_shards_enabled))) &&
+	    (body.size == 0 ||
+		(u32_take(&body, &out->leader_priority) &&
+		    u32_take(&body, &out->store_lag_ms) &&
+		    server_set_take(&body, &out->superseded)));
 }
 
 enum status

@@ -139,7 +139,11 @@ struct hello {
 	/* Its TCP and HTTP ports; "": none. Sent only with a known load. */
 	char tcp_address[HELLO_ADDRESS_BYTES_MAX + 1];
 	char http_address[HELLO_ADDRESS_BYTES_MAX + 1];
-	bool has_shards_enabled; /* sent only with a known load */
+	/* The rest is sent only with a known load, too. */
+	bool has_shards_enabled;
+	uint32_t leader_priority; /* cluster.leader_priority */
+	uint32_t store_lag_ms; /* kvstore_replication_lag_seconds */
+	struct server_set superseded; /* bootstrap/superseded_file.h */
 };
 
 /*

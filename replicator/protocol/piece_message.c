@@ -13,7 +13,7 @@ void
 fetch_message_encode(const struct fetch_message *message, struct buffer *out)
 {
 	u32_append(out, (uint32_t)message->part);
-	u32_append(out, 0);
+	u32_append(out, message->further_count);
 	u64_append(out, message->number);
 	u64_append(out, message->checkpoint);
 	u64_append(out, message->index);
@@ -24,10 +24,11 @@ fetch_message_encode(const struct fetch_message *message, struct buffer *out)
 bool
 fetch_message_decode(struct slice body, struct fetch_message *out)
 {
-	if (body.size != FETCH_BYTES || u32_load(body.data + 4) != 0)
+	if (body.size != FETCH_BYTES)
 		return false;
 	*out = (struct fetch_message){
 	    .part = (enum piece_part)u32_load(body.data),
+	    .further_count = u32_load(body.data + 4),
 	    .number = u64_load(body.data + 8),
 	    .checkpoint = u64_load(body.data + 16),
 	    .index = u64_load(body.data + 24),
@@ -38,6 +39,8 @@ fetch_message_decode(struct slice body, struct fetch_message *out)
 	return out->part >= PIECE_LISTING && out->part <= PIECE_TABLE &&
 	    out->number != 0 &&
 	    (out->index != 0) == (out->part == PIECE_LISTING) &&
+	    out->further_count <=
+	    (out->part == PIECE_TABLE ? FETCH_FURTHER_MAX : 0) &&
 	    (out->table != 0) == (out->part == PIECE_TABLE) &&
 	    (out->checkpoint != 0 ||
 		(out->part == PIECE_LISTING && out->offset == 0));

@@ -26,6 +26,8 @@ enum piece_part {
 	PIECE_TABLE = 3,
 };
 
+#define FETCH_FURTHER_MAX 15
+
 struct fetch_message {
 	enum piece_part part;
 	uint64_t number; /* of the question; not 0 */
@@ -33,6 +35,7 @@ struct fetch_message {
 	uint64_t index; /* of LISTING: the entry that it must reach; else 0 */
 	uint64_t table; /* of TABLE: its number; else 0 */
 	uint64_t offset;
+	uint32_t further_count; /* of TABLE: pieces to send after this one */
 };
 
 enum piece_answer {

@@ -69,7 +69,7 @@ struct service {
 	const struct settings *settings;
 	struct peers peers;
 	const char *members_file; /* NULL: none */
-	struct name_set listed; /* in that file */
+	struct member_list listed; /* in that file */
 	struct tls_files tls;
 	uint64_t disk_bytes; /* of all */
 	struct applier *applier;
@@ -415,6 +415,7 @@ start_admin(struct service *service)
 	    .replicator = service->replicator,
 	    .writes = service->writes,
 	    .worker = service->worker,
+	    .listed = parts.listed,
 	};
 
 	service->status = node_status_create(loop, &parts);

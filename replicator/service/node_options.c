@@ -47,6 +47,8 @@ node_options_read(const struct settings *settings, uint64_t disk_bytes)
 	    .instance_id = settings_u64_or(settings, DERIVED_INSTANCE_ID, 0),
 	    .reports_replica =
 		settings_is(settings, CONFIG_TCP_SENTINEL_REPLICAS, "yes"),
+	    .leader_priority =
+		(uint32_t)settings_u64_or(settings, CONFIG_LEADER_PRIORITY, 0),
 	    .is_tls_optional = settings_is(settings, CONFIG_TLS_REQUIRED, "no"),
 	    .settings =
 		{

@@ -437,6 +437,20 @@ on_numbered(struct fetcher *fetcher, struct slice reply)
 	copy_next(fetcher);
 }
 
+/* One piece for each round trip would leave a distant link mostly idle. */
+static uint32_t
+count_further_pieces(const struct fetcher *fetcher)
+{
+	struct replicator_member source;
+
+	return replicator_find_member(
+		   fetcher->parts.replicator, fetcher->source, &source) &&
+		source_is_distant(&source) &&
+		(source.features & FEATURE_APPLY_V5) != 0
+	    ? FETCH_FURTHER_MAX
+	    : 0;
+}
+
 static void
 copy_table(struct fetcher *fetcher, size_t place)
 {
@@ -447,9 +461,11 @@ copy_table(struct fetcher *fetcher, size_t place)
 	    .checkpoint = fetcher->checkpoint,
 	    .table = table->number,
 	    .offset = work->inventory.tables[place].size,
+	    .further_count = count_further_pieces(fetcher),
 	};
 
 	work->place = place;
+	buffer_clear(&work->bytes, SIZE_MAX);
 	if (question.offset < table->size) {
 		ask(fetcher, &question);
 		return;
@@ -498,20 +514,31 @@ copy_next(struct fetcher *fetcher)
 }
 
 static void
-take_part(struct fetcher *fetcher, const struct piece_message *piece)
+take_manifest(struct fetcher *fetcher, const struct piece_message *piece)
 {
-	struct fetcher_files *work = &fetcher->work;
+	if (!gather(fetcher, piece))
+		return;
+	fetcher->has_manifest = true;
+	buffer_replace(&fetcher->work.bytes, buffer_slice(&fetcher->gathered));
+	give(fetcher, fetcher_run_manifest);
+}
 
-	if (fetcher->question.part == PIECE_MANIFEST) {
-		if (!gather(fetcher, piece))
-			return;
-		fetcher->has_manifest = true;
-		buffer_replace(&work->bytes, buffer_slice(&fetcher->gathered));
-		give(fetcher, fetcher_run_manifest);
+/* The pieces of one request are written together. */
+static void
+take_table(struct fetcher *fetcher, const struct piece_message *piece)
+{
+	struct fetch_message *question = &fetcher->question;
+
+	buffer_append_slice(&fetcher->work.bytes, piece->bytes);
+	question->offset += piece->bytes.size;
+	if (question->further_count == 0 || question->offset >= piece->size) {
+		give(fetcher, fetcher_run_write);
 		return;
 	}
-	buffer_replace(&work->bytes, piece->bytes);
-	give(fetcher, fetcher_run_write);
+	question->number = piece->number;
+	question->further_count--;
+	fetcher->question_count = 0;
+	loop_timer_start(fetcher->timer, ANSWER_MS);
 }
 
 /* Whether a piece is of what was asked for, and goes on with it. */
@@ -521,7 +548,7 @@ fits(const struct fetcher *fetcher, const struct piece_message *piece)
 	const struct fetch_message *question = &fetcher->question;
 	const struct fetcher_files *work = &fetcher->work;
 
-	if (piece->offset != question->offset || piece->bytes.size == 0 ||
+	if (piece->bytes.size == 0 ||
 	    (question->checkpoint != 0 &&
 		piece->checkpoint != question->checkpoint))
 		return false;
@@ -534,6 +561,9 @@ fits(const struct fetcher *fetcher, const struct piece_message *piece)
 static void
 take_piece(struct fetcher *fetcher, const struct piece_message *piece)
 {
+	/* An earlier piece was lost, or this one was sent again. */
+	if (piece->offset != fetcher->question.offset)
+		return;
 	if (!fits(fetcher, piece)) {
 		leave_source(fetcher,
 		    "the source sent data that does not match its listing");
@@ -545,8 +575,10 @@ take_piece(struct fetcher *fetcher, const struct piece_message *piece)
 	fetcher->progress.bytes_here += piece->bytes.size;
 	if (fetcher->state == FETCHER_LISTING)
 		take_listing(fetcher, piece);
+	else if (fetcher->question.part == PIECE_MANIFEST)
+		take_manifest(fetcher, piece);
 	else
-		take_part(fetcher, piece);
+		take_table(fetcher, piece);
 }
 
 /* Asks the same again in a moment, up to `count_max` times. */
@@ -605,6 +637,7 @@ end_clearing(struct fetcher *fetcher)
 	fetcher->state = FETCHER_IDLE;
 	fetcher->progress.bytes = 0;
 	fetcher->progress.bytes_here = 0;
+	buffer_deinit(&fetcher->work.bytes);
 	if (fetcher->wanted_index != 0 || fetcher->work.is_healing) {
 		fetcher->state = FETCHER_RESTING;
 		loop_timer_start(fetcher->timer, REST_MS);

@@ -55,7 +55,7 @@ struct reading {
 	bool is_used;
 	uint64_t to;
 	struct fetch_message question;
-	uint64_t losses; /* when it was answered */
+	uint64_t losses; /* when it was asked */
 	char path[PATH_BYTES_MAX];
 	uint8_t *bytes; /* owned */
 	size_t size;
@@ -75,6 +75,7 @@ struct sender {
 	char directory[PATH_BYTES_MAX];
 	enum sender_state state;
 	uint64_t id;
+	uint64_t free_bytes; /* on the disk, when the checkpoint was made */
 	char folder[PATH_BYTES_MAX]; /* the checkpoint */
 	char shard[PATH_BYTES_MAX]; /* in it */
 	struct store_call call;
@@ -128,7 +129,7 @@ discard(struct sender *sender)
 }
 
 static void
-on_idle(void *context)
+drop_checkpoint(void *context)
 {
 	struct sender *sender = context;
 
@@ -251,6 +252,18 @@ on_made(void *context, enum status status, struct slice reply)
 	submit(sender, &sender->list);
 }
 
+static uint64_t
+measure_free_bytes(const struct sender *sender)
+{
+	struct directory_space space;
+	struct error ignored;
+
+	return directory_space(file_system_real(), sender->parts.data_directory,
+		   &space, &ignored) == STATUS_OK
+	    ? space.free_bytes
+	    : 0;
+}
+
 static void
 make_checkpoint(struct sender *sender)
 {
@@ -267,6 +280,7 @@ make_checkpoint(struct sender *sender)
 	snprintf(name, sizeof(name), "%016" PRIx64, sender->id);
 	path_join(sender->folder, sender->directory, name);
 	store_path(sender->shard, sender->folder, STORE_ONLY_SHARD, "");
+	sender->free_bytes = measure_free_bytes(sender);
 	sender->state = SENDER_MAKING;
 	sender->call.payload = slice_of_string(sender->folder);
 	store_requests_call(sender->parts.store, &sender->call);
@@ -397,6 +411,22 @@ count_losses(const struct sender *sender, uint64_t to)
 	    : 0;
 }
 
+/* Starts on the next piece, if that was requested too. */
+static bool
+read_further(struct reading *reading)
+{
+	struct fetch_message *question = &reading->question;
+
+	if (question->further_count == 0 ||
+	    question->offset + reading->size >= reading->part_size)
+		return false;
+	question->further_count--;
+	question->offset += reading->size;
+	reading->is_used = true;
+	submit(reading->sender, &reading->job);
+	return true;
+}
+
 static void
 on_read(struct executor_job *job)
 {
@@ -411,7 +441,6 @@ on_read(struct executor_job *job)
 	};
 
 	reading->is_used = false;
-	reading->losses = count_losses(sender, reading->to);
 	if (!is_current(sender, reading->question.checkpoint)) {
 		refuse(sender, reading->to, &reading->question, PIECE_GONE);
 	} else if (reading->error.code != STATUS_OK) {
@@ -420,6 +449,8 @@ on_read(struct executor_job *job)
 		refuse(sender, reading->to, &reading->question, PIECE_UNABLE);
 	} else if (piece.offset <= piece.size) {
 		answer(sender, reading->to, &piece);
+		if (read_further(reading))
+			return;
 	}
 	mem_free(reading->bytes);
 	reading->bytes = NULL;
@@ -470,6 +501,7 @@ read_piece(
 	    .is_used = true,
 	    .to = to,
 	    .question = *question,
+	    .losses = count_losses(sender, to),
 	    .bytes = mem_new(PIECE_BYTES_MAX),
 	};
 	if (question->part == PIECE_MANIFEST)
@@ -488,6 +520,12 @@ sender_receive(struct sender *sender, uint64_t from, struct slice body)
 	/* It was whole when it was sent: another version's, then. */
 	if (!fetch_message_decode(body, &question))
 		return;
+	/*
+	 * The tables that it keeps for a slow member must not fill this disk.
+	 */
+	if (sender->state == SENDER_READY &&
+	    measure_free_bytes(sender) < sender->free_bytes / 2)
+		drop_checkpoint(sender);
 	if (sender->state == SENDER_READY)
 		loop_timer_start(sender->idle, IDLE_MS);
 	if (question.checkpoint == 0)
@@ -510,7 +548,7 @@ sender_create(struct loop *loop, const struct snapshot_parts *parts)
 
 	CHECK(parts->bytes_per_s > 0);
 	sender->parts = *parts;
-	sender->idle = loop_timer_create(loop, on_idle, sender);
+	sender->idle = loop_timer_create(loop, drop_checkpoint, sender);
 	sender->call = (struct store_call){.type = IPC_CHECKPOINT,
 	    .waits = true,
 	    .on_done = on_made,

@@ -96,6 +96,9 @@ members_check(struct replicator *replicator, uint32_t used,
 	struct replicator_status status;
 
 	replicator_status(replicator, &status);
+	if (status.is_superseded)
+		return error_set(
+		    err, STATUS_NOT_LEADER, REPLICATOR_SUPERSEDED_TEXT);
 	if (status.is_removed)
 		return error_set(err, STATUS_NOT_LEADER,
 		    "this node was removed from its cluster: write to a "

@@ -4,6 +4,7 @@
 #include <sys/queue.h>
 
 #include "common/base/buffer.h"
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
 #include "common/base/memory_budget.h"
@@ -382,6 +383,7 @@ writes_on_applied(struct writes *writes, uint64_t stamp_ms, uint32_t features)
 	bool is_first_use = (features & ~writes->options.features) != 0;
 
 	proposals_follow(writes->proposals, stamp_ms);
+	writes->options.clock_ms = u64_max(writes->options.clock_ms, stamp_ms);
 	writes->options.features |= features;
 	if (UNLIKELY(is_first_use))
 		release_held(writes);
@@ -391,6 +393,12 @@ void
 writes_on_bundle(struct writes *writes, uint64_t term, struct slice bundle)
 {
 	ticks_note_bundle(writes->ticks, term, bundle);
+}
+
+uint64_t
+writes_clock_ms(const struct writes *writes)
+{
+	return writes->options.clock_ms;
 }
 
 uint32_t

@@ -113,6 +113,9 @@ void writes_set_databases(struct writes *writes, unsigned databases);
 /* Whether scripts or a hold wait for that. */
 bool writes_await_index(const struct writes *writes);
 
+/* Returns the time of the last applied entry; 0 if there is none. */
+uint64_t writes_clock_ms(const struct writes *writes);
+
 /* Returns the format features of the applied part of the log. */
 uint32_t writes_features(const struct writes *writes);
 

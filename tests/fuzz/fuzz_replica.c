@@ -1,7 +1,8 @@
 /*
  * The file "replica" of a data directory, as it is and with the checksum made
- * right; and the same bytes as a list of peers. What decodes encodes to the
- * same bytes; a list that is taken names every node once.
+ * right; and the same bytes as the file "superseded", a list of peers, and a
+ * members file. What decodes encodes to the same bytes; a list that is taken
+ * names every node once.
  */
 #include <string.h>
 
@@ -10,15 +11,19 @@
 #include "common/codec/integer.h"
 #include "config/peers.h"
 #include "replicator/bootstrap/replica_file.h"
+#include "replicator/bootstrap/superseded_file.h"
 #include "tests/fuzz/fuzz.h"
 
 static void
 decode(struct slice bytes)
 {
 	struct buffer again = {0};
+	struct server_set superseded;
 	struct replica replica;
 	struct error err;
 
+	if (superseded_file_decode(bytes, &superseded))
+		CHECK(superseded.count <= SUPERSEDED_MAX);
 	if (replica_decode(bytes, &replica, &err) != STATUS_OK)
 		return;
 	CHECK(replica.id != 0);
@@ -41,6 +46,8 @@ list(struct slice bytes)
 		peers_names(&peers, "self", &names);
 		CHECK(names.count == peers.count + 1);
 	}
+	if (peers_parse_file(bytes, "self", &peers, &err) == STATUS_OK)
+		CHECK(peers.non_voters.count < peers.count + peers.lists_self);
 	mem_free(text);
 }
 

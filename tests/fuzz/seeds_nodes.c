@@ -156,6 +156,7 @@ seed_replica(void)
 	seed_write("replica", buffer_slice(&bytes));
 	buffer_deinit(&bytes);
 	seed_write_text("replica", "node2:10002,n3=10.0.0.3:10003,[::1]:4");
+	seed_write_text("replica", "a:1\nb=host:2 non-voter\n");
 }
 
 static void

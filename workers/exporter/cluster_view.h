@@ -34,7 +34,7 @@ struct cluster_view {
 	char other_limits[CLUSTER_VIEW_NAME_BYTES_MAX + 1];
 	/* The error for writes while quorum_size lacks voters; else "". */
 	char write_refusal[ERROR_TEXT_BYTES_MAX];
-	bool awaits_promotion; /* it has a members file, and is not a voter */
+	bool awaits_promotion; /* its members file has a role that it lacks */
 	bool is_catching_up; /* since its start, or since it was cut off */
 	bool has_peer_with_space; /* reachable, and above its hard limit */
 	struct peer_load load; /* the sum of the peers that answer */

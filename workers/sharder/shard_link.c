@@ -288,7 +288,8 @@ propose_row(struct shard_link *link)
 		    u64_max(row->generation, link->report.info.generation);
 		wanted.term = link->report.info.term;
 		wanted.nodes = link->report.info.nodes;
-		wanted.node_count = link->report.info.node_count;
+		wanted.node_count =
+		    link->report.info.node_count - link->report.is_non_voter;
 	}
 	if (link->problem == SHARD_REACHED)
 		shard_info_set_problem(&wanted, SHARD_REACHED, 0, "");

@@ -13,6 +13,7 @@
 #define HAS_KEYS 0x10u
 #define HAS_OTHER_KEYS 0x20u
 #define IS_STARTING 0x40u
+#define IS_NON_VOTER 0x80U
 
 void
 shard_report_deinit(struct shard_report *report)
@@ -42,7 +43,8 @@ shard_report_encode(const struct shard_report *report, struct buffer *out)
 		(report->is_leader ? IS_LEADER : 0) |
 		(report->has_keys ? HAS_KEYS : 0) |
 		(report->has_other_keys ? HAS_OTHER_KEYS : 0) |
-		(report->is_starting ? IS_STARTING : 0));
+		(report->is_starting ? IS_STARTING : 0) |
+		(report->is_non_voter ? IS_NON_VOTER : 0));
 	u64_append(out, report->instance_id);
 	varint_append(out, report->table_sequence);
 	varint_append(out, report->map_version);
@@ -78,6 +80,7 @@ decode_header(struct slice *input, struct shard_report *out)
 	out->has_keys = (flags & HAS_KEYS) != 0;
 	out->has_other_keys = (flags & HAS_OTHER_KEYS) != 0;
 	out->is_starting = (flags & IS_STARTING) != 0;
+	out->is_non_voter = (flags & IS_NON_VOTER) != 0;
 	memcpy(out->known.bits, known.data, known.size);
 	memcpy(out->user, user.data, user.size);
 	out->self = (size_t)self;

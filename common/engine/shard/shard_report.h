@@ -23,6 +23,7 @@ struct shard_report {
 	bool is_starting; /* it has joined, but has not asked the others yet */
 	bool is_cluster;
 	bool is_leader; /* or a single node */
+	bool is_non_voter; /* it follows the voters in info.nodes */
 	/* Only with FRAME_WITH_EMPTINESS: */
 	bool has_keys; /* in database 0 */
 	bool has_other_keys; /* in the databases 1 to 254 */

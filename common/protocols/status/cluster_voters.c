@@ -37,3 +37,27 @@ cluster_takes_writes(const json_t *status)
 	    field_is(status, "write_refusal", "") &&
 	    voters.with_room >= voters.needed;
 }
+
+/* A node that lags may not know yet that its leader is a voter. */
+bool
+cluster_is_voter(const json_t *status, const json_t *member)
+{
+	return field_is(member, "role", "voter") ||
+	    field_is(member, "name", field_text(status, "leader"));
+}
+
+bool
+cluster_advertises(const json_t *status, const json_t *member)
+{
+	const json_t *other;
+	size_t i;
+
+	if (cluster_is_voter(status, member))
+		return true;
+	json_array_foreach(json_object_get(status, "members"), i, other)
+	{
+		if (field_is_true(other, "self"))
+			return !field_is(other, "role", "voter");
+	}
+	return false;
+}

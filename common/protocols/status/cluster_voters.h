@@ -22,4 +22,12 @@ struct voters cluster_count_voters(const json_t *status);
  */
 bool cluster_takes_writes(const json_t *status);
 
+bool cluster_is_voter(const json_t *status, const json_t *member);
+
+/*
+ * Returns true if this node may send clients to the member. A non-voter may be
+ * far away, so only non-voters name it.
+ */
+bool cluster_advertises(const json_t *status, const json_t *member);
+
 #endif

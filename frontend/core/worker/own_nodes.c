@@ -15,6 +15,7 @@
 #include "common/os/host.h"
 #include "common/os/path.h"
 #include "common/engine/shard/shard_instance.h"
+#include "common/protocols/status/cluster_voters.h"
 #include "common/worker/settings.h"
 
 #define HOST_BYTES 256
@@ -33,6 +34,7 @@ struct own_nodes {
 	const struct settings *settings;
 	struct stat seen; /* the report that was read last */
 	struct shard_info members; /* from it; none unless this node is one */
+	bool is_non_voter;
 	size_t self;
 };
 
@@ -94,6 +96,7 @@ decode_report(struct own_nodes *nodes, struct slice text)
 	json_t *report =
 	    json_loadb((const char *)text.data, text.size, 0, NULL);
 	const json_t *members = json_object_get(report, "members");
+	const json_t *self = NULL;
 
 	shard_info_deinit(&nodes->members);
 	nodes->members.term = (uint64_t)field_number(report, "term");
@@ -102,10 +105,19 @@ decode_report(struct own_nodes *nodes, struct slice text)
 	     i++) {
 		const json_t *member = json_array_get(members, i);
 
+		if (field_is_true(member, "self")) {
+			self = member;
+			nodes->self = nodes->members.node_count;
+		}
+		if (cluster_is_voter(report, member))
+			decode_member(report, member,
+			    shard_info_add_node(&nodes->members));
+	}
+	nodes->is_non_voter = self != NULL && !cluster_is_voter(report, self);
+	if (nodes->is_non_voter) {
+		nodes->self = nodes->members.node_count;
 		decode_member(
-		    report, member, shard_info_add_node(&nodes->members));
-		if (field_is_true(member, "self"))
-			nodes->self = i;
+		    report, self, shard_info_add_node(&nodes->members));
 	}
 	if (nodes->self == SIZE_MAX)
 		shard_info_deinit(&nodes->members);
@@ -133,6 +145,12 @@ refresh_members(struct own_nodes *nodes)
 		nodes->seen = file;
 	}
 	buffer_deinit(&report);
+}
+
+bool
+own_nodes_is_non_voter(const struct own_nodes *nodes)
+{
+	return nodes->is_non_voter;
 }
 
 bool

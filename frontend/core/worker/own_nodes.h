@@ -27,12 +27,16 @@ void own_nodes_close(struct own_nodes *nodes);
 
 /*
  * Sets the term and the nodes of `info`, which has none yet, and returns the
- * index of this node. The order is the same on all members. Where this node
- * listens on a wildcard address, it reports the local address of the socket
- * `client_fd`, or the setting `default_host` if that is -1 or a UNIX socket.
+ * index of this node. The voters have the same order on all members. Of the
+ * non-voters, only this node follows. Where this node listens on a wildcard
+ * address, it reports the local address of the socket `client_fd`, or the
+ * setting `default_host` if that is -1 or a UNIX socket.
  */
 size_t own_nodes_describe(struct own_nodes *nodes, bool is_cluster,
     int client_fd, struct shard_info *info);
+
+/* As of the last own_nodes_describe(). */
+bool own_nodes_is_non_voter(const struct own_nodes *nodes);
 
 /* Returns true if a member that is up has shards.enabled. */
 bool own_nodes_have_sharder(struct own_nodes *nodes);

@@ -14,6 +14,7 @@
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/os/file.h"
 #include "common/os/host.h"
+#include "common/protocols/status/cluster_voters.h"
 #include "common/worker/settings.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/server/client_address.h"
@@ -80,11 +81,12 @@ decode_member(
 	node->is_voter = strcmp(field_text(member, "role"), "voter") == 0;
 	node->is_leader = is_leader(report, member);
 	node->is_up = field_is_true(member, "up");
+	node->lag_ms = (uint64_t)field_number(member, "lag_ms");
 	node->reports_replica = field_is_true(member, "reports_replica") &&
 	    strcmp(field_text(member, "role"), "spare") != 0;
 }
 
-/* Returns false if the member does not have the port, or the map is full. */
+/* Returns false if the member is not listed, or does not have the port. */
 static bool
 decode_peer(struct cluster_map *map, const json_t *report, const json_t *member)
 {
@@ -93,6 +95,7 @@ decode_peer(struct cluster_map *map, const json_t *report, const json_t *member)
 	const char *port;
 
 	if (index == CLUSTER_MAP_NODES_MAX ||
+	    !cluster_advertises(report, member) ||
 	    !host_split(field_text(member, map->address_key), node->host,
 		sizeof(node->host), &port))
 		return false;
@@ -162,6 +165,8 @@ cluster_map_take(struct cluster_map *map, struct slice text_of_report)
 	map->down_count = map->unknown_count = 0;
 	map->leader = 0;
 	map->has_leader = false;
+	map->is_copying =
+	    field_number(json_object_get(report, "copy"), "index") > 0;
 	map->quorum_size = (uint64_t)field_number(report, "quorum_size");
 	map->epoch = (uint64_t)field_number(report, "term");
 	for (size_t i = 0; i < json_array_size(members); i++)
@@ -170,7 +175,8 @@ cluster_map_take(struct cluster_map *map, struct slice text_of_report)
 		const json_t *member = json_array_get(members, i);
 
 		add_if_down(map, &previous, report, member);
-		map->unknown_count += is_unknown(map, member);
+		map->unknown_count += is_unknown(map, member) &&
+		    cluster_advertises(report, member);
 	}
 	json_decref(report);
 }

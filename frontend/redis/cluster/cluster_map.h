@@ -38,6 +38,7 @@ struct cluster_map_node {
 	bool is_voter;
 	bool is_leader;
 	bool is_up;
+	uint64_t lag_ms; /* only the leader knows it */
 	uint64_t down_since_ms; /* on the loop's clock */
 	/* As a follower, it reports the role slave at its regular port. */
 	bool reports_replica;
@@ -50,6 +51,7 @@ struct cluster_map {
 	size_t unknown_count; /* of members whose ports are not known yet */
 	size_t leader; /* index of the node that owns the slots */
 	bool has_leader; /* a leader is reachable, whether listed or not */
+	bool is_copying; /* this node is fetching a snapshot */
 	uint64_t quorum_size;
 	uint64_t epoch; /* grows with each leader */
 	uint64_t sequence; /* the last one applied on this node */

@@ -32,8 +32,12 @@ static struct node_role
 role_at_cluster_port(struct cluster_map *map)
 {
 	const struct cluster_map_node *leader = cluster_map_leader(map);
+	struct node_role role = {0};
 
-	return leader != NULL ? replica_of(leader) : (struct node_role){0};
+	if (leader != NULL)
+		role = replica_of(leader);
+	role.is_copying = map->is_copying;
+	return role;
 }
 
 static struct node_role
@@ -49,6 +53,7 @@ role_at_regular_port(struct cluster_map *map)
 		return (struct node_role){.replicas = map};
 	role = replica_of(map->has_leader ? &map->nodes[map->leader] : NULL);
 	role.accepts_writes = true;
+	role.is_copying = map->is_copying;
 	return role;
 }
 

@@ -26,6 +26,7 @@ enum reported_role {
 struct node_role {
 	bool is_replica;
 	bool is_linked; /* a replica knows its master */
+	bool is_copying; /* it is fetching a snapshot */
 	bool accepts_writes; /* a replica forwards them */
 	const char *master_host; /* "?" without a link; borrowed */
 	unsigned master_port;

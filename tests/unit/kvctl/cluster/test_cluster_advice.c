@@ -58,6 +58,7 @@ a_cluster_that_is_well_needs_none(void)
 {
 	expect(make_status("leader", "a", "a+ b+ c+"), "");
 	expect(make_status("leader", "a", "a+"), "");
+	expect(make_status("leader", "a", "a+ b+ c+ d~ e~ f~"), "");
 }
 
 static void
@@ -335,21 +336,31 @@ a_node_that_waits_for_others_says_so(void)
 static void
 who_could_join_or_vote_is_named(void)
 {
-	json_t *status = make_status("leader", "a", "a+ b+ c+ d~");
-	json_t *standby = json_array_get(json_object_get(status, "members"), 3);
+	json_t *status = make_status("leader", "a", "a+ b+ d~");
+	json_t *standby = json_array_get(json_object_get(status, "members"), 2);
 
-	json_object_set_new(status, "last_index", json_integer(1000));
+	json_object_set_new(standby, "lag_ms", json_integer(5000));
 	json_object_set_new(standby, "match_index", json_integer(700));
 	json_object_set_new(status, "strangers",
 	    json_pack("[{s:s,s:s}]", "name", "x", "address", "h:1"));
 	json_incref(status);
 	expect(
 	    status, "x, at h:1, is waiting to join: run kvctl cluster add x\n");
-	json_object_set_new(standby, "match_index", json_integer(999));
+	json_object_set_new(standby, "lag_ms", json_integer(80));
 	json_object_del(status, "strangers");
+	json_incref(status);
 	expect(status,
 	    "d has caught up, but is not a voter: run kvctl cluster promote "
 	    "d\n");
+
+	/* Three voters need no fourth. */
+	json_array_append_new(json_object_get(status, "members"),
+	    json_pack("{s:s,s:b,s:s,s:s}", "name", "c", "up", true, "role",
+		"voter", "version", "1"));
+	expect(status, "");
+	expect(make_status("leader", "a", "a+ b+ c+ d+ e+ f+"),
+	    "six voters stop if three fail; if they are at two sites, give the "
+	    "votes to one: run kvctl cluster switch NODE...\n");
 }
 
 static void

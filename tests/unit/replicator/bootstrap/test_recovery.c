@@ -8,6 +8,7 @@
 #include "common/base/buffer.h"
 #include "replicator/bootstrap/first_log.h"
 #include "replicator/bootstrap/recovery.h"
+#include "replicator/bootstrap/superseded_file.h"
 #include "tests/support/disk/fault_file_system.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
@@ -93,6 +94,7 @@ static void
 expect_alone(const char *directory, uint64_t index)
 {
 	const struct replica before = replica_of_three();
+	struct server_set superseded;
 	struct remains remains;
 	struct error err;
 
@@ -109,6 +111,13 @@ expect_alone(const char *directory, uint64_t index)
 				before.charter.cluster_id, CLUSTER_ID_BYTES),
 	    0);
 	CU_ASSERT_EQUAL(remains.replica.charter.count, 1);
+	ASSERT_OK(superseded_file_load(
+		      file_system_real(), directory, &superseded, &err),
+	    &err);
+	CU_ASSERT_TRUE(server_set_has(
+	    &superseded, cluster_id_history(before.charter.cluster_id)));
+	CU_ASSERT_FALSE(server_set_has(&superseded,
+	    cluster_id_history(remains.replica.charter.cluster_id)));
 }
 
 /* Where it was cut off nobody was lost yet, or nobody answers. */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "replicator/membership/member_change.h"
+#include "common/ipc/cluster_report.h"
 #include "tests/support/suite.h"
 
 /*
@@ -163,7 +164,12 @@ only_who_is_up_to_date_votes(void)
 	CU_ASSERT_EQUAL(
 	    plan(&view, CLUSTER_PROMOTE, 4, &next, &err), CHANGE_MEMBERS);
 	CU_ASSERT_EQUAL(next.servers[3].role, SERVER_VOTER);
-	view.members[3].match_index = 1000 - CHANGE_LAG_MAX - 1;
+	/* A distant member of a busy cluster lacks many entries. */
+	view.members[3].match_index = 743;
+	view.members[3].lag_ms = CLUSTER_CURRENT_LAG_MS;
+	CU_ASSERT_EQUAL(
+	    plan(&view, CLUSTER_PROMOTE, 4, &next, &err), CHANGE_MEMBERS);
+	view.members[3].lag_ms++;
 	CU_ASSERT_EQUAL(
 	    plan(&view, CLUSTER_PROMOTE, 4, &next, &err), CHANGE_REFUSED);
 	CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "up to entry 743 of 1000"));
@@ -227,7 +233,7 @@ who_stays_must_have_the_log(void)
 	struct configuration next;
 	struct error err;
 
-	view.members[2].match_index = 1000 - CHANGE_LAG_MAX - 1;
+	view.members[2].lag_ms = CLUSTER_CURRENT_LAG_MS + 1;
 	CU_ASSERT_EQUAL(
 	    plan(&view, CLUSTER_REMOVE, 2, &next, &err), CHANGE_REFUSED);
 	/* It gets there, so this is tried again. */
@@ -235,6 +241,22 @@ who_stays_must_have_the_log(void)
 	CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "voters, 1 have the newest"));
 	CU_ASSERT_EQUAL(
 	    plan(&view, CLUSTER_REMOVE, 3, &next, &err), CHANGE_MEMBERS);
+}
+
+static void
+a_leader_waits_for_a_store_that_can_answer(void)
+{
+	struct change_view view = view_of("vvv");
+	struct configuration next;
+	struct error err;
+
+	view.members[1].store_lag_ms = CLUSTER_STORE_LAG_MS_MAX + 1;
+	CU_ASSERT_EQUAL(
+	    plan(&view, CLUSTER_DEMOTE, 1, &next, &err), CHANGE_LEADER);
+	view.members[2].store_lag_ms = CLUSTER_STORE_LAG_MS_MAX + 1;
+	CU_ASSERT_EQUAL(
+	    plan(&view, CLUSTER_DEMOTE, 1, &next, &err), CHANGE_REFUSED);
+	CU_ASSERT_EQUAL(err.code, STATUS_BUSY);
 }
 
 static void
@@ -289,6 +311,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_connecting_member_is_waited_for),
 	    SUITE_CASE(who_stays_must_be_able_to_agree),
 	    SUITE_CASE(who_stays_must_have_the_log),
+	    SUITE_CASE(a_leader_waits_for_a_store_that_can_answer),
 	    SUITE_CASE(a_leader_hands_over_before_it_goes),
 	    SUITE_CASE(demotion_needs_a_quorum_of_the_remaining_voters),
 	    SUITE_CASE(a_full_cluster_takes_nobody),

@@ -1,3 +1,4 @@
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -8,14 +9,14 @@
 
 struct scene {
 	struct reconcile_input input;
-	struct name_set listed;
+	struct member_list listed;
 	struct stranger stranger;
 };
 
 /*
  * `members` has a letter for each of the servers "a", "b", ...: v is a voter, d
  * a voter that is down, s a non-voter, and x a non-voter that is down. "a"
- * leads. `listed` and `stranger` consist of names.
+ * leads. `listed` and `stranger` consist of names, in capitals for non-voters.
  */
 static void
 scene_init(struct scene *scene, const char *members, const char *listed,
@@ -40,13 +41,18 @@ scene_init(struct scene *scene, const char *members, const char *listed,
 		view->members[i].is_up = strchr("vs", members[i]) != NULL;
 		view->members[i].match_index = 1000;
 	}
-	for (; *listed != '\0'; listed++)
+	for (; *listed != '\0'; listed++) {
+		const char name = (char)tolower(*listed);
+
 		ASSERT_OK(
-		    name_set_add(&scene->listed, slice_of(listed, 1), &err),
+		    name_set_add(name == *listed ? &scene->listed.voters
+						 : &scene->listed.non_voters,
+			slice_of(&name, 1), &err),
 		    &err);
+	}
 }
 
-/* `wanted` is "+NAME" for an addition, "-NAME" for a removal, or "". */
+/* `wanted` is "+NAME" (add), "-NAME" (remove), "~NAME" (demote), or "". */
 static void
 expect_step(const struct scene *scene, const char *wanted)
 {
@@ -56,7 +62,10 @@ expect_step(const struct scene *scene, const char *wanted)
 	if (reconcile_plan_next(&scene->input, &request)) {
 		bool is_addition = request.verb == CLUSTER_ADD;
 
-		snprintf(step, sizeof(step), "%c%s", is_addition ? '+' : '-',
+		snprintf(step, sizeof(step), "%c%s",
+		    is_addition                          ? '+'
+			: request.verb == CLUSTER_DEMOTE ? '~'
+							 : '-',
 		    request.name);
 		CU_ASSERT_EQUAL(request.id == STRANGER_ID, is_addition);
 	}
@@ -157,6 +166,23 @@ a_step_waits_until_the_previous_one_is_committed(void)
 	expect_step(&scene, "");
 }
 
+static void
+listed_non_voters_are_added_and_stay(void)
+{
+	expect("vvv", "abcD", "d", "+d");
+	expect("vvvs", "abcD", "", "");
+	expect("vvvx", "abcD", "d", "-d");
+}
+
+static void
+a_switch_demotes_the_leader_last(void)
+{
+	expect("vvvvvs", "ABCdef", "", "");
+	expect("vvdvvv", "ABCdef", "", "~c");
+	expect("vvxvvv", "ABCdef", "", "~b");
+	expect("vsxvvv", "ABCdef", "", "~a");
+}
+
 int
 main(int argc, char **argv)
 {
@@ -171,6 +197,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(a_removal_leaves_a_quorum),
 	    SUITE_CASE(voters_stay_until_three_listed_nodes_are_voters),
 	    SUITE_CASE(a_step_waits_until_the_previous_one_is_committed),
+	    SUITE_CASE(listed_non_voters_are_added_and_stay),
+	    SUITE_CASE(a_switch_demotes_the_leader_last),
 	};
 
 	return suite_run(

@@ -157,6 +157,43 @@ leadership_comes_to_rest_with_the_best(void)
 	CU_ASSERT_EQUAL(bounces, 0);
 }
 
+static void
+a_higher_priority_wins_among_voters_that_have_caught_up(void)
+{
+	struct fixture fixture;
+
+	fixture_of(&fixture)->hellos[1].leader_priority = 1;
+	fixture.members[2].match_index = 101;
+	CU_ASSERT_EQUAL(pick(&fixture, TRANSFER_TO_BEST), 2);
+	fixture.members[1].lag_ms = 5000;
+	CU_ASSERT_EQUAL(pick(&fixture, TRANSFER_TO_BEST), 3);
+}
+
+static void
+only_a_healthy_voter_with_a_higher_priority_is_preferred(void)
+{
+	struct fixture fixture;
+
+	CU_ASSERT_EQUAL(pick(fixture_of(&fixture), TRANSFER_TO_PREFERRED), 0);
+	fixture.hellos[2].leader_priority = 5;
+	CU_ASSERT_EQUAL(pick(&fixture, TRANSFER_TO_PREFERRED), 3);
+	fixture.hellos[0].leader_priority = 5;
+	CU_ASSERT_EQUAL(pick(&fixture, TRANSFER_TO_PREFERRED), 0);
+
+	/* Otherwise it would hand leadership back at once. */
+	fixture_of(&fixture)->hellos[2].leader_priority = 5;
+	fixture.hellos[2].space = SPACE_SOFT;
+	CU_ASSERT_EQUAL(pick(&fixture, TRANSFER_TO_PREFERRED), 0);
+
+	fixture_of(&fixture)->hellos[2].leader_priority = 5;
+	fixture.members[2].lag_ms = 5000;
+	CU_ASSERT_EQUAL(pick(&fixture, TRANSFER_TO_PREFERRED), 0);
+
+	fixture_of(&fixture)->hellos[2].leader_priority = 5;
+	fixture.servers[2].role = SERVER_STANDBY;
+	CU_ASSERT_EQUAL(pick(&fixture, TRANSFER_TO_PREFERRED), 0);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -167,6 +204,9 @@ main(int argc, char **argv)
 	    SUITE_CASE(disk_that_hangs_leads_never),
 	    SUITE_CASE(unsound_store_leads_only_among_its_like),
 	    SUITE_CASE(leadership_comes_to_rest_with_the_best),
+	    SUITE_CASE(a_higher_priority_wins_among_voters_that_have_caught_up),
+	    SUITE_CASE(
+		only_a_healthy_voter_with_a_higher_priority_is_preferred),
 	};
 
 	return suite_run(

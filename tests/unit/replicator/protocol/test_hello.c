@@ -187,7 +187,8 @@ static const char golden_load[] = "\6\0\0\0h:2112"
 				  "\5\0\0\0\0\0\0\0"
 				  "\1\0\0\0\0\0\0\0"
 				  "\7\0\0\0\0\0\0\0\11\0\0\0\0\0\0\0"
-				  "\3\0\0\0h:1\3\0\0\0h:2\1\0\0\0\0\0\0\0";
+				  "\3\0\0\0h:1\3\0\0\0h:2\1\0\0\0\0\0\0\0"
+				  "\12\0\0\0\7\0\0\0\1\0\0\0\13\0\0\0\0\0\0\0";
 
 static void
 encode_with_load(struct buffer *body)
@@ -200,6 +201,9 @@ encode_with_load(struct buffer *body)
 	hello.limits = (struct limit_digests){7, 9};
 	hello_set_shard_addresses(&hello, "h:1", "h:2");
 	hello.has_shards_enabled = true;
+	hello.leader_priority = 10;
+	hello.store_lag_ms = 7;
+	server_set_add(&hello.superseded, 11);
 	hello_encode(&hello, body);
 }
 
@@ -226,6 +230,9 @@ a_known_load_adds_the_last_fields(void)
 	CU_ASSERT_STRING_EQUAL(out.tcp_address, "h:1");
 	CU_ASSERT_STRING_EQUAL(out.http_address, "h:2");
 	CU_ASSERT_TRUE(out.has_shards_enabled);
+	CU_ASSERT_EQUAL(out.leader_priority, 10);
+	CU_ASSERT_EQUAL(out.store_lag_ms, 7);
+	CU_ASSERT_TRUE(server_set_has(&out.superseded, 11));
 	buffer_deinit(&body);
 }
 
@@ -251,6 +258,10 @@ the_previous_release_omits_empty_fields_at_the_end(void)
 	struct hello out;
 
 	encode_with_load(&body);
+	out = decode_without(&body, 20);
+	CU_ASSERT_EQUAL(out.leader_priority, 0);
+	CU_ASSERT_EQUAL(out.superseded.count, 0);
+	CU_ASSERT_TRUE(out.has_shards_enabled);
 	out = decode_without(&body, 22);
 	CU_ASSERT_STRING_EQUAL(out.tcp_address, "");
 	CU_ASSERT_FALSE(out.has_shards_enabled);

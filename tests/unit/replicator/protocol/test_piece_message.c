@@ -7,14 +7,15 @@
 static void
 fetches_are_as_agreed(void)
 {
-	static const char golden[] = "\3\0\0\0\0\0\0\0\7\0\0\0\0\0\0\0"
+	static const char golden[] = "\3\0\0\0\2\0\0\0\7\0\0\0\0\0\0\0"
 				     "\5\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
 				     "\x9\0\0\0\0\0\0\0\0\1\0\0\0\0\0\0";
 	const struct fetch_message fetch = {.part = PIECE_TABLE,
 	    .number = 7,
 	    .checkpoint = 5,
 	    .table = 9,
-	    .offset = 256};
+	    .offset = 256,
+	    .further_count = 2};
 	struct fetch_message out;
 	struct buffer body = {0};
 
@@ -30,6 +31,7 @@ fetches_are_as_agreed(void)
 	CU_ASSERT_EQUAL(out.index, 0);
 	CU_ASSERT_EQUAL(out.table, 9);
 	CU_ASSERT_EQUAL(out.offset, 256);
+	CU_ASSERT_EQUAL(out.further_count, 2);
 	for (size_t size = 0; size < buffer_size(&body); size++)
 		CU_ASSERT_FALSE(
 		    fetch_message_decode(slice_of(golden, size), &out));
@@ -49,6 +51,15 @@ fetches_with_fields_of_another_part_are_refused(void)
 	    {.part = PIECE_MANIFEST, .number = 7, .checkpoint = 5, .table = 9},
 	    {.part = PIECE_TABLE, .number = 7, .checkpoint = 5},
 	    {.part = PIECE_TABLE, .number = 7, .table = 9},
+	    {.part = PIECE_MANIFEST,
+		.number = 7,
+		.checkpoint = 5,
+		.further_count = 1},
+	    {.part = PIECE_TABLE,
+		.number = 7,
+		.checkpoint = 5,
+		.table = 9,
+		.further_count = FETCH_FURTHER_MAX + 1},
 	};
 	struct fetch_message out;
 	struct buffer body = {0};

@@ -8,7 +8,7 @@
 
 /*
  * Members 1, 2, ... as letters: "s" sound, "u" not, in capitals those that are
- * not reached; the first one asks.
+ * not reached, and "f" sound but far away; the first one asks.
  */
 static uint64_t
 pick(const char *members, uint64_t leader, unsigned attempt)
@@ -26,7 +26,9 @@ pick(const char *members, uint64_t leader, unsigned attempt)
 		all[i] = (struct replicator_member){.server = &servers[i],
 		    .hello = &hellos[i],
 		    .is_self = i == 0,
-		    .link.is_up = strchr("su", members[i]) != NULL};
+		    .link = {.is_up = strchr("suf", members[i]) != NULL,
+			.round_trip_ns =
+			    members[i] == 'f' ? 80000000 : 200000}};
 	}
 	return source_pick(all, count, leader, attempt);
 }
@@ -66,6 +68,15 @@ a_leader_that_is_no_member_yet_is_asked(void)
 	CU_ASSERT_EQUAL(pick("", 7, 0), 7);
 }
 
+static void
+a_near_member_precedes_a_distant_leader(void)
+{
+	CU_ASSERT_EQUAL(pick("uffs", 3, 0), 4);
+	CU_ASSERT_EQUAL(pick("uffs", 3, 1), 3);
+	CU_ASSERT_EQUAL(pick("uffs", 3, 2), 2);
+	CU_ASSERT_EQUAL(pick("uffu", 3, 0), 3);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -74,6 +85,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(who_is_not_sound_is_never_asked),
 	    SUITE_CASE(nobody_asks_itself),
 	    SUITE_CASE(a_leader_that_is_no_member_yet_is_asked),
+	    SUITE_CASE(a_near_member_precedes_a_distant_leader),
 	};
 
 	return suite_run("source", cases, SUITE_COUNT(cases), argc, argv);
