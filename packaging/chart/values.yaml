@@ -10,6 +10,17 @@ nameOverride: ""
 # 1, 3 or 5. The Raft membership follows this value.
 replicas: 3
 
+# A cluster at two sites has one release at each, with different names, the same
+# password, and certificates of one CA: docs/operate/second-site.md.
+site:
+  # false: the pods of this release are non-voters.
+  votes: true
+  # The nodes of the other site, each as NAME=HOST:PORT.
+  otherVoters: []
+  otherNonVoters: []
+  # NetworkPolicy peers from which those nodes connect.
+  from: []
+
 image:
   # Where you pushed the image, such as REGISTRY/kvstore.
   repository: kvstore

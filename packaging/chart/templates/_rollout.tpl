@@ -15,7 +15,7 @@ it ignores an unready pod with a lower ordinal, and a pod that is scaled away.
 {{- $replicas := int $root.Values.replicas -}}
 {{- $down := list -}}
 {{- $lastStopped := -1 -}}
-{{- range $ordinal := regexFindAll "=" $members -1 | len | until -}}
+{{- range $ordinal := regexFindAll (printf "(?m)^%s-[0-9]+=" $name) $members -1 | len | until -}}
   {{- $pod := lookup "v1" "Pod" $namespace (printf "%s-%d" $name $ordinal) -}}
   {{- $isReady := false -}}
   {{- range dig "status" "conditions" list $pod -}}

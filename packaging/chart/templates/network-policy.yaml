@@ -16,6 +16,9 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "kvstore.selector" . | nindent 14 }}
+        {{- with (.Values.site).from }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       ports:
         - port: 10001
     - from:
