@@ -178,6 +178,8 @@ main(int argc, char **argv)
 
 	streams_open();
 	limit_waiting();
+	/* Loading logs the settings that an upgrade changes. */
+	log_open("server", LOG_INFO);
 	reexec_open(&reexec, argc, argv);
 	config_init(&config);
 	exit_code = reexec_load(&reexec, &config, &arguments, &err);

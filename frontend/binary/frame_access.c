@@ -8,6 +8,7 @@
 #include "common/engine/command/system_keys.h"
 #include "common/protocols/access/rights.h"
 #include "frontend/binary/frame_call.h"
+#include "frontend/core/session/admin_log.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/refusals.h"
 #include "frontend/core/worker/front.h"
@@ -127,6 +128,13 @@ judge(const struct frame_request *request, const struct user *user,
 		*object = request->start;
 		return rights_scan(
 		    user, request->database, request->start, request->end);
+	case FRAME_OPCODE_LOG_DELETION:
+		*object = request->start;
+		return rights_write(user,
+		    &(struct command){.op = COMMAND_DELETE_RANGE,
+			.database = request->database,
+			.key = request->start,
+			.value = request->end});
 	case FRAME_OPCODE_WATCH:
 		*object = request->start;
 		return rights_watch(user, NULL, request->database,
@@ -139,19 +147,22 @@ judge(const struct frame_request *request, const struct user *user,
 	}
 }
 
-/* Logs the user that a write changes, or "*" for several. */
+/* Logs the limit or the user that a write changes, or "*" for several. */
 static void
 log_change(const struct identity *identity, const struct frame_request *request)
 {
+	bool is_range = request->opcode == FRAME_OPCODE_DELETE_RANGE;
 	struct slice name = request->key;
 
-	if (request->opcode != FRAME_OPCODE_DELETE_RANGE &&
-	    (slice_starts_with(name, slice_of_string(LIMIT_KEY_PREFIX)) ||
-		slice_starts_with(name, slice_of_string(SHARD_KEY_PREFIX))))
-		return;
-	(void)text_take(&name, USER_KEY_PREFIX);
-	identity_log_change(
-	    identity, user_is_name(name) ? name : slice_of_string("*"));
+	if (!is_range &&
+	    slice_starts_with(name, slice_of_string(LIMIT_KEY_PREFIX))) {
+		admin_log_setting(identity, name);
+	} else if (is_range ||
+	    !slice_starts_with(name, slice_of_string(SHARD_KEY_PREFIX))) {
+		(void)text_take(&name, USER_KEY_PREFIX);
+		admin_log_user(
+		    identity, user_is_name(name) ? name : slice_of_string("*"));
+	}
 }
 
 /* Logs changes to users in the same way as the ACL command does. */

@@ -42,6 +42,7 @@ frame_call_class(const struct frame_request *request)
 	case FRAME_OPCODE_AUTH:
 	case FRAME_OPCODE_PUBLISH:
 	case FRAME_OPCODE_IMPORT_SOURCE:
+	case FRAME_OPCODE_LOG_DELETION:
 		return REQUEST_LOCAL;
 	case FRAME_OPCODE_SHARD:
 	case FRAME_OPCODE_MOVE:

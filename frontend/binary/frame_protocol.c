@@ -12,6 +12,7 @@
 #include "frontend/binary/frame_shard.h"
 #include "frontend/binary/frame_snapshot.h"
 #include "frontend/binary/frame_watch.h"
+#include "frontend/core/session/admin_log.h"
 #include "frontend/core/store/cold_reads.h"
 #include "frontend/core/store/entity_tags.h"
 #include "frontend/core/trace/trace_words.h"
@@ -75,6 +76,7 @@ static const uint8_t operations[] = {
     [FRAME_OPCODE_BACKUP] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_FENCES] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_IMPORT_SOURCE] = METRIC_OPERATION_OTHER,
+    [FRAME_OPCODE_LOG_DELETION] = METRIC_OPERATION_OTHER,
     [FRAME_OPCODE_GET] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_STAT] = METRIC_OPERATION_GET,
     [FRAME_OPCODE_MULTI_GET] = METRIC_OPERATION_GET,
@@ -240,6 +242,12 @@ run_call(struct session *session, struct frame_call *call)
 	case FRAME_OPCODE_FENCE:
 	case FRAME_OPCODE_IMPORT_SOURCE:
 		return frame_fence_run(session, call);
+	case FRAME_OPCODE_LOG_DELETION:
+		admin_log_prefix_deletion(&session->identity,
+		    frames->request.database, frames->request.start);
+		frame_reply_bytes(call->out, FRAME_OPCODE_LOG_DELETION,
+		    frames->request.id, SLICE_EMPTY);
+		return ANSWER_REPLIED;
 	default:
 		return frame_call_run(call);
 	}

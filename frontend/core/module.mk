@@ -17,6 +17,7 @@ $(call library,frontend/core,\
     password/configured_password.c password/open_users.c \
     password/password_hashes.c password/password_history.c \
     password/user_scan.c \
+    session/admin_log.c \
     session/drain_credit.c session/edit_commit.c session/failed_write.c \
     session/held_fields.c \
     session/identity.c session/import_room.c session/job_print.c \

@@ -236,9 +236,17 @@ delete_groups(struct sweep *sweep, struct error *err)
 static enum status
 delete_all(struct sweep *sweep, struct error *err)
 {
+	const struct frame_request notice = {
+	    .opcode = FRAME_OPCODE_LOG_DELETION,
+	    .start = sweep->scan.request.start,
+	    .end = sweep->scan.request.end};
 	enum status status = STATUS_OK;
+	struct frame_reply reply;
 	bool more = true;
 
+	/* Only the node's log depends on it. */
+	(void)!node_client_call(
+	    *sweep->shard->kvctl.node, &notice, &reply, err);
 	while (more && status == STATUS_OK) {
 		status = gather(sweep, &more, err);
 		if (status == STATUS_OK)

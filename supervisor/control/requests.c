@@ -8,6 +8,7 @@
 #include "common/base/version.h"
 #include "common/codec/json_text.h"
 #include "common/log/log.h"
+#include "common/os/host.h"
 #include "common/store/store_layout.h"
 #include "common/store/store_mark.h"
 #include "common/worker/control_message.h"
@@ -248,6 +249,10 @@ requests_answer(
 	struct supervisor *supervisor = context;
 	char text[400];
 
+	if (strcmp(line, "reload") == 0 || strcmp(line, "cluster found") == 0)
+		log_event(LOG_INFO, "operator_request",
+		    "request=\"%s\" peer=" HOST_UID_FORMAT, line,
+		    host_peer_uid(*client));
 	if (strcmp(line, "status") == 0) {
 		requests_append_status(supervisor, answer);
 	} else if (strcmp(line, "worker list") == 0) {

@@ -57,6 +57,14 @@ changes_list_waiting(
 	buffer_append_byte(out, ']');
 }
 
+static bool
+is_changed(const struct config *now, const struct config *next,
+    enum config_key key, bool has_new_password)
+{
+	return !config_is_same(now, next, key) ||
+	    (key == CONFIG_PASSWORD_FILE && has_new_password);
+}
+
 void
 changes_list(const struct config *now, const struct config *next,
     const struct unapplied *unapplied, bool has_new_password,
@@ -65,11 +73,20 @@ changes_list(const struct config *now, const struct config *next,
 	changes_list_waiting(unapplied, "wait", out);
 	answer_list_begin(out, "changed");
 	for (int i = 0; i < CONFIG_KEY_COUNT; i++)
-		if (!config_is_same(now, next, (enum config_key)i) ||
-		    (i == CONFIG_PASSWORD_FILE && has_new_password))
+		if (is_changed(now, next, (enum config_key)i, has_new_password))
 			answer_list_add(
 			    out, schema_key((enum config_key)i)->path);
 	buffer_append_byte(out, ']');
+}
+
+void
+changes_log_settings(
+    const struct config *now, const struct config *next, bool has_new_password)
+{
+	for (enum config_key key = 0; key < CONFIG_KEY_COUNT; key++)
+		if (is_changed(now, next, key, has_new_password))
+			log_event(LOG_INFO, "setting_change",
+			    "setting=\"%s\" by=reload", schema_key(key)->path);
 }
 
 void

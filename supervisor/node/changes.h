@@ -41,4 +41,8 @@ void changes_list(const struct config *now, const struct config *next,
 /* Logs the end of a reload, which may have had no client to reply to. */
 void changes_log(const struct unapplied *unapplied);
 
+/* Logs the name of each setting that a reload is about to change. */
+void changes_log_settings(
+    const struct config *now, const struct config *next, bool has_new_password);
+
 #endif

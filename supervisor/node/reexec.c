@@ -166,6 +166,8 @@ reexec_load(struct reexec *reexec, struct config *config,
 		    &before, config, unapplied, false, &reexec->changes);
 	else
 		exit_code = EX_CONFIG;
+	if (exit_code == EXIT_SUCCESS && arguments->action == ARGUMENTS_RUN)
+		changes_log_settings(&before, config, false);
 	config_deinit(&before);
 	return exit_code;
 }

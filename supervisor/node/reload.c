@@ -139,6 +139,8 @@ run(struct reload *reload, bool is_dry)
 		configuration_close(reload->next);
 		return;
 	}
+	changes_log_settings(
+	    supervisor->config, reload->next, reload->has_new_password);
 	supervisor->attempt.unapplied = reload->unapplied;
 	supervisor->attempt.password_mark = reload->password_mark;
 	attempt_begin(supervisor, reload->next, reload->plan, reload->changes,

@@ -6,6 +6,7 @@
 #include "common/protocols/workers/script_counts.h"
 #include "common/os/clock.h"
 #include "common/protocols/access/command_set.h"
+#include "frontend/redis/commands/keys/resp_prefix.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/commands/transactions/write_intent.h"
 
@@ -18,6 +19,7 @@ struct command_count {
 	uint64_t failed;
 	uint64_t rejected;
 	uint64_t cross_slot;
+	uint64_t range_deletions;
 };
 
 struct code_count {
@@ -90,7 +92,9 @@ use_counts(struct call_stats *stats, const struct resp_command *command)
 {
 	struct command_count *count = &stats->commands[resp_number(command)];
 
-	if (count->calls + count->rejected + count->cross_slot == 0)
+	if (count->calls + count->rejected + count->cross_slot +
+		count->range_deletions ==
+	    0)
 		stats->used[stats->used_count++] =
 		    (uint16_t)resp_number(command);
 	return count;
@@ -107,14 +111,18 @@ void
 call_stats_add(struct call_stats *stats, const struct resp_call *call,
     bool is_rejected, struct slice reply)
 {
-	const struct resp_command *command =
-	    call != NULL ? call->command : NULL;
+	const struct resp_command *command = call->command;
 	struct command_count *count;
 
 	stats->last_error = is_error(reply) ? find_code(stats, reply) : NULL;
 	if (stats->last_error != NULL)
 		stats->last_error->count++;
 	if (command == NULL)
+		return;
+	if (command->operation == METRIC_OPERATION_DELETE_RANGE &&
+	    !is_error(reply) && !resp_prefix_is_dry_run(call))
+		use_counts(stats, command)->range_deletions++;
+	if (!call->is_script)
 		return;
 	count = use_counts(stats, command);
 	if (is_rejected) {
@@ -164,6 +172,10 @@ add_commands(const struct call_stats *stats, struct buffer *notes)
 		    &(struct script_count){.kind = SCRIPT_COUNT_CROSS_SLOT,
 			.name = name,
 			.count = count->cross_slot});
+		add_note(notes,
+		    &(struct script_count){.kind = SCRIPT_COUNT_RANGE_DELETIONS,
+			.name = name,
+			.count = count->range_deletions});
 	}
 }
 

@@ -23,8 +23,8 @@ struct call_stats *call_stats_create(const struct lookups *lookups);
 void call_stats_close(struct call_stats *stats);
 
 /*
- * Counts a command that has run, or was rejected, with its RESP reply. With a
- * NULL call only an error is counted.
+ * Counts a command that has run, or was rejected, with its RESP reply. The
+ * frontend has counted the calls of a MULTI, but not their errors.
  */
 void call_stats_add(struct call_stats *stats, const struct resp_call *call,
     bool is_rejected, struct slice reply);

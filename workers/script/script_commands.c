@@ -383,13 +383,12 @@ run_found(struct script_commands *commands, struct resp_call *call)
 		tcp_task_deinit(call->task);
 }
 
-/* The frontend has counted the commands of a MULTI, but not their errors. */
 static void
 count_call(struct script_commands *commands, const struct resp_call *call,
     bool is_rejected, size_t mark)
 {
-	call_stats_add(commands->stats, call->is_script ? call : NULL,
-	    is_rejected, text_behind(buffer_slice(call->out), mark));
+	call_stats_add(commands->stats, call, is_rejected,
+	    text_behind(buffer_slice(call->out), mark));
 }
 
 /* Runs a call, and again if it is too large and can be staged instead. */

@@ -356,6 +356,7 @@ take_success(struct slice *payload, struct frame_reply *out)
 	case FRAME_OPCODE_BACKUP:
 	case FRAME_OPCODE_FENCES:
 	case FRAME_OPCODE_IMPORT_SOURCE:
+	case FRAME_OPCODE_LOG_DELETION:
 		return bytes_take(payload, payload->size, &out->bytes);
 	case FRAME_OPCODE_GET:
 		return take_entry(payload, &out->entry);

@@ -49,6 +49,7 @@ find_slot(struct frame_slots *slots, const struct frame_request *item)
 	case FRAME_OPCODE_FENCES:
 	case FRAME_OPCODE_FENCE:
 	case FRAME_OPCODE_IMPORT_SOURCE:
+	case FRAME_OPCODE_LOG_DELETION:
 		return SLOT_NONE;
 	case FRAME_OPCODE_SCAN:
 	case FRAME_OPCODE_LIST:

@@ -32,7 +32,7 @@ script_count_next(struct slice *notes, struct script_count *out)
 	while (script_refusal_take(notes, &note)) {
 		if (note.access != SCRIPT_COUNTS ||
 		    !u8_take(&note.object, &kind) ||
-		    kind > SCRIPT_COUNT_CROSS_SLOT ||
+		    kind > SCRIPT_COUNT_RANGE_DELETIONS ||
 		    !varint_take(&note.object, &out->count) ||
 		    !varint_take(&note.object, &out->failed) ||
 		    !varint_take(&note.object, &out->elapsed_ns) ||

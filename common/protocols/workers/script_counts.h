@@ -28,6 +28,8 @@ enum script_count_kind {
 	SCRIPT_COUNT_READ_FORMS = 4,
 	/* Calls of the named command that used several hash slots. */
 	SCRIPT_COUNT_CROSS_SLOT = 5,
+	/* Flushes or prefix deletions by that command, also in a MULTI. */
+	SCRIPT_COUNT_RANGE_DELETIONS = 6,
 };
 
 struct script_count {

@@ -574,17 +574,6 @@ identity_has_default_password(const struct identity *identity)
 	    holds_logins(identity->front, slice_of_string("default"));
 }
 
-void
-identity_log_change(const struct identity *identity, struct slice name)
-{
-	char peer[STREAM_PEER_BYTES_MAX];
-
-	stream_peer(identity->session->stream, peer);
-	log_event(LOG_INFO, "user_change", "user=\"%.*s\" by=\"%s\" peer=%s",
-	    (int)name.size, (const char *)name.data, identity_name(identity),
-	    peer);
-}
-
 /* Logging in */
 
 void

@@ -196,7 +196,4 @@ enum identity_verdict
 identity_hash(struct identity *identity, const struct user *user,
     struct slice rules, struct buffer *out, struct error *err);
 
-/* Logs that this client changes or deletes a user. */
-void identity_log_change(const struct identity *identity, struct slice name);
-
 #endif

@@ -9,6 +9,7 @@
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/lsm/view/view_scan.h"
 #include "common/engine/shard/slot_table.h"
+#include "frontend/core/session/admin_log.h"
 #include "frontend/core/session/session_requests.h"
 #include "frontend/core/session/session_stop.h"
 #include "frontend/core/store/cold_reads.h"
@@ -332,6 +333,8 @@ prefix_delete_start(struct prefix_delete *deletion, struct session *session,
     void (*on_done)(struct session *session, uint32_t reply_number,
 	const struct write_result *result))
 {
+	admin_log_prefix_deletion(&session->identity, deletion->database,
+	    buffer_slice(&deletion->start));
 	deletion->on_done = on_done;
 	deletion->waiter.on_result = on_result;
 	deletion->cold.on_read = on_read;

@@ -43,6 +43,7 @@ struct connection_share;
 struct evictor;
 struct expiries;
 struct configured_password;
+struct token_monitor;
 struct front;
 struct front_shard;
 struct identities;
@@ -188,6 +189,21 @@ struct front_pass {
 
 TAILQ_HEAD(session_list, session);
 
+/* See frontend/core/session/admin_log.h. */
+enum admin_event {
+	ADMIN_FLUSH,
+	ADMIN_DELETION,
+	ADMIN_USER,
+	ADMIN_SETTING,
+	ADMIN_EVENT_COUNT
+};
+
+struct admin_budget {
+	uint64_t end_ms; /* of the current period */
+	unsigned line_count;
+	uint64_t suppressed;
+};
+
 /* Protocols use it; front_port.c and sessions alone change it. */
 struct front {
 	struct loop *loop;
@@ -209,6 +225,8 @@ struct front {
 	struct queued_reads *queued_reads;
 	struct identities *identities;
 	struct configured_password *configured_password; /* or NULL */
+	struct token_monitor *token_monitor; /* or NULL */
+	struct admin_budget admin_budgets[ADMIN_EVENT_COUNT];
 	struct expiries *expiries; /* NULL: likewise */
 	struct collector *collector; /* NULL: in another worker */
 	struct evictor

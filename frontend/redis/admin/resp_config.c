@@ -14,6 +14,7 @@
 #include "common/codec/glob.h"
 #include "common/ipc/launcher.h"
 #include "common/worker/settings.h"
+#include "frontend/core/session/admin_log.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/expiry/event_classes.h"
 #include "frontend/redis/admin/resp_config_store.h"
@@ -494,11 +495,9 @@ resp_part_configure(struct resp_server *server, const struct slice *arguments,
 	resp_parameters_save(server);
 }
 
-enum answer
-resp_run_config_set(struct resp_call *call)
+static enum answer
+set_parameters(struct resp_call *call)
 {
-	if (call->count % 2 != 0)
-		return resp_refuse(call, RESP_ERROR_SYNTAX);
 	if (stored_parameters_are_set(call))
 		return resp_config_store(call);
 	for (uint32_t i = 2; i + 1 < call->count; i += 2)
@@ -506,6 +505,23 @@ resp_run_config_set(struct resp_call *call)
 			return ANSWER_REPLIED;
 	return resp_server_broadcast(
 	    call, resp_part_configure, &call->arguments[2], call->count - 2);
+}
+
+enum answer
+resp_run_config_set(struct resp_call *call)
+{
+	size_t mark = buffer_size(call->out);
+	enum answer answer;
+
+	if (call->count % 2 != 0)
+		return resp_refuse(call, RESP_ERROR_SYNTAX);
+	answer = set_parameters(call);
+	if (answer == ANSWER_QUEUED ||
+	    (buffer_size(call->out) > mark &&
+		buffer_slice(call->out).data[mark] == '+'))
+		for (uint32_t i = 2; i < call->count; i += 2)
+			admin_log_setting(call->identity, call->arguments[i]);
+	return answer;
 }
 
 enum answer

@@ -227,7 +227,7 @@ script_call_deliver(struct script_call *call, const struct write_result *result)
 	if (call->is_lua)
 		scripts->taken_bytes = script_taken_find(scripts->notes);
 	publish(call);
-	script_stats_add(resp->tcp, scripts->notes);
+	script_stats_add(resp, scripts->notes);
 	/* This call may free the session. */
 	session_fill_reply(resp->session, call->reply_number, result);
 	script_call_free(call);

@@ -2,6 +2,8 @@
 
 #include "common/protocols/workers/script_counts.h"
 #include "common/protocols/access/command_set.h"
+#include "frontend/core/session/admin_log.h"
+#include "frontend/core/session/session.h"
 #include "frontend/redis/commands/resp_handlers.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
@@ -51,8 +53,9 @@ add_cross_slot(const struct resp_stats *stats, const struct script_count *count)
 }
 
 void
-script_stats_add(struct tcp_shared *tcp, struct slice notes)
+script_stats_add(struct resp *resp, struct slice notes)
 {
+	struct tcp_shared *tcp = resp->tcp;
 	struct resp_stats *stats = &tcp->resp->stats;
 	struct script_count count;
 
@@ -61,6 +64,9 @@ script_stats_add(struct tcp_shared *tcp, struct slice notes)
 		case SCRIPT_COUNT_CALLS:
 		case SCRIPT_COUNT_REJECTIONS:
 			add_command(stats, &count);
+			break;
+		case SCRIPT_COUNT_RANGE_DELETIONS:
+			admin_log_script(&resp->session->identity, count.name);
 			break;
 		case SCRIPT_COUNT_ERRORS:
 			resp_stats_add_errors(stats, count.name, count.count);

@@ -9,10 +9,10 @@
 
 #include "common/base/slice.h"
 
-struct tcp_shared;
+struct resp;
 
 /* `notes` are those of a script that has taken effect. */
-void script_stats_add(struct tcp_shared *tcp, struct slice notes);
+void script_stats_add(struct resp *resp, struct slice notes);
 
 /* Returns true if the notes count a write, also one that has failed. */
 bool script_stats_has_write(struct slice notes);

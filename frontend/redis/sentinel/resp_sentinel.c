@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "common/loop/loop.h"
+#include "frontend/core/session/admin_log.h"
 #include "frontend/core/session/session_reads.h"
 #include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/sentinel/sentinel.h"
@@ -318,6 +319,7 @@ resp_run_sentinel_failover(struct resp_call *call)
 	if (sentinel_failover_start(failover, session, successor, &err) !=
 	    STATUS_OK)
 		return resp_refuse(call, "ERR %s", err.text);
+	admin_log_transfer(call->identity, successor->name);
 	return ANSWER_WAITS;
 }
 

@@ -15,6 +15,7 @@
 #include "common/loop/loop.h"
 #include "common/protocols/access/secret.h"
 #include "common/protocols/access/user_change.h"
+#include "frontend/core/session/admin_log.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/core/session/identity.h"
 #include "frontend/core/session/refusals.h"
@@ -405,7 +406,7 @@ resp_run_acl_setuser(struct resp_call *call)
 		answer = resp_queue(call, &command, 1);
 	}
 	if (answer == ANSWER_QUEUED)
-		identity_log_change(call->identity, name);
+		admin_log_user(call->identity, name);
 	buffer_deinit(&value);
 	user_close(user);
 	return answer;
@@ -434,7 +435,7 @@ resp_run_acl_deluser(struct resp_call *call)
 			    .database = SYSTEM_DATABASE,
 			    .key = user_key(call->arguments[i], keys[used])};
 			used++;
-			identity_log_change(call->identity, call->arguments[i]);
+			admin_log_user(call->identity, call->arguments[i]);
 		}
 	if (used > 0) {
 		call->form = PENDING_AFFECTED;
