@@ -772,11 +772,7 @@ stream_active_ms(const struct stream *stream)
 static uint64_t
 number_of_user(int fd)
 {
-	struct ucred peer = {.uid = (uid_t)-1};
-	socklen_t size = sizeof(peer);
-
-	(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size);
-	return ((uint64_t)peer.uid + 1) << 32;
+	return ((uint64_t)host_peer_uid(fd) + 1) << 32;
 }
 
 void

@@ -62,6 +62,20 @@ stream_source_bytes(const struct stream *stream)
 	return stream->source_bytes;
 }
 
+struct stream_backlog
+stream_backlog(const struct stream *stream)
+{
+	struct stream_backlog backlog = {.bytes = stream_output_end(stream) -
+		stream_sent_bytes(stream) + stream->shared_bytes};
+	const struct stream_source *source;
+
+	STAILQ_FOREACH(source, &stream->sources, link) {
+		backlog.bytes += source->expected_bytes;
+		backlog.source_count++;
+	}
+	return backlog;
+}
+
 void
 stream_source_resume(struct stream *stream, struct stream_source *source)
 {

@@ -47,6 +47,8 @@ struct stream_source {
 	void (*close)(struct stream_source *source);
 	/* The source's own memory, which counts as waiting output. */
 	size_t memory_bytes;
+	/* About how much it will produce, if known; fill() counts it down. */
+	uint64_t expected_bytes;
 	/* Only the stream uses these fields. */
 	enum source_state state;
 	size_t gap_bytes; /* of output between the previous source and this */
@@ -71,6 +73,14 @@ void stream_source_expand(
 
 /* Returns the sum of the sources' `memory_bytes`. */
 size_t stream_source_bytes(const struct stream *stream);
+
+/* The output that the kernel has not taken, wherever it is. */
+struct stream_backlog {
+	uint64_t bytes; /* also in the spool, and expected of sources */
+	size_t source_count;
+};
+
+struct stream_backlog stream_backlog(const struct stream *stream);
 
 /* Continues with a source that has returned SOURCE_WAITING. */
 void stream_source_resume(struct stream *stream, struct stream_source *source);

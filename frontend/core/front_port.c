@@ -28,6 +28,7 @@
 #include "frontend/core/eviction/evictor.h"
 #include "common/engine/reader/use_history.h"
 #include "frontend/core/password/configured_password.h"
+#include "frontend/core/password/token_monitor.h"
 #include "frontend/core/session/write_fence.h"
 #include "frontend/core/session/write_pacing.h"
 #include "frontend/core/session/write_quota.h"
@@ -198,6 +199,7 @@ store_open(struct front *front, struct error *err)
 	front->collector = collector_start(front);
 	front->expiries = expiries_start(front);
 	front->evictor = evictor_start(front);
+	front->token_monitor = token_monitor_create(front);
 	return configured_password_start(
 	    front, &front->configured_password, err);
 }
@@ -561,6 +563,7 @@ on_close(void *context)
 	if (front->context != NULL)
 		front->role->close(front->context);
 	configured_password_close(front->configured_password);
+	token_monitor_close(front->token_monitor);
 	expiries_close(front->expiries);
 	watch_close(front->watch);
 	collector_close(front->collector);
@@ -647,6 +650,7 @@ on_tick(void *context)
 		snapshots_release_pinned(front->snapshots);
 		/* Notice the first user before a client can delete it. */
 		(void)identities_await_first(front->identities);
+		token_monitor_tick(front->token_monitor);
 	}
 	tell_total(METRIC_RECEIVED_BYTES, &front->told_received,
 	    net_received_bytes(front->net));

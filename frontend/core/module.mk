@@ -16,6 +16,7 @@ $(call library,frontend/core,\
     messaging/message_audit.c messaging/messages.c \
     password/configured_password.c password/open_users.c \
     password/password_hashes.c password/password_history.c \
+    password/token_monitor.c \
     password/user_scan.c \
     session/admin_log.c \
     session/drain_credit.c session/edit_commit.c session/failed_write.c \

@@ -112,6 +112,8 @@ add_warnings(json_t *status, const json_t *facts)
 		json_array_append(
 		    warnings, json_object_get(facts, "index_problem"));
 	json_object_set_new(status, "warnings", warnings);
+	json_object_set_new(
+	    status, "token_warning", password_report_describe_token(status));
 	if (refusal[0] != '\0')
 		json_object_set_new(status, "write_refusal",
 		    json_sprintf("NOT TAKEN: %s", refusal));
@@ -129,7 +131,7 @@ extend_status(const json_t *facts)
 {
 	static const char *const copied[] = {"store", "backup_targets",
 	    "writes", "state", "crash_loop", "requests", "password",
-	    "open_users", "migration"};
+	    "open_users", "next_token", "migration"};
 	const json_t *archive = json_object_get(facts, "archive");
 	json_t *status = json_object_get(facts, "server");
 
@@ -285,6 +287,8 @@ print_status(const json_t *answer, const char *writes_text)
 		printf("CRASH LOOP %s\n", field_text(answer, "crash_loop"));
 	json_array_foreach(json_object_get(answer, "warnings"), i, warning)
 	    printf("WARNING    %s\n", json_string_value(warning));
+	if (!field_is(answer, "token_warning", ""))
+		printf("WARNING    %s\n", field_text(answer, "token_warning"));
 	if (!field_is(answer, "quorum_warning", ""))
 		printf("WARNING    %s\n", field_text(answer, "quorum_warning"));
 	print_list(answer, "pending_restart",

@@ -13,4 +13,7 @@ void password_report_add_warnings(const json_t *status, json_t *warnings);
 /* Appends the other ways in that an operator has allowed. */
 void password_report_add_notes(const json_t *status, json_t *notes);
 
+/* Returns a new text if a token expires soon, or else NULL. */
+json_t *password_report_describe_token(const json_t *status);
+
 #endif

@@ -7,6 +7,7 @@
 
 #include "common/codec/json_text.h"
 #include "common/ipc/cluster_report.h"
+#include "common/ipc/token_expiry.h"
 #include "workers/exporter/health.h"
 #include "workers/exporter/worker_metrics.h"
 
@@ -169,6 +170,17 @@ advise_on_certificate(struct buffer *out, const struct node_state *node,
 }
 
 static void
+advise_on_token(struct buffer *out, const struct node_state *node)
+{
+	uint64_t end_s =
+	    worker_metrics_sum(node, METRIC_TOKEN_END, 0, 0) / NS_PER_SECOND;
+
+	if (end_s != 0 && end_s < node->now_ms / 1000 + TOKEN_EXPIRY_NOTICE_S)
+		advise(out, false, "token", "kvctl status",
+		    "expires within a week, which closes its connections");
+}
+
+static void
 advise_on_backups(struct buffer *out, const struct node_state *node)
 {
 	const struct backup_target_list *list = &node->backup_targets;
@@ -309,5 +321,6 @@ advice_append(struct buffer *out, const struct node_state *node)
 	    "cluster.tls_...",
 	    worker_metrics_sum(node, METRIC_CERTIFICATE_END, 0, 0) /
 		NS_PER_SECOND);
+	advise_on_token(out, node);
 	buffer_append_byte(out, ']');
 }

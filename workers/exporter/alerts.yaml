@@ -53,6 +53,32 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} throttles writes, because they arrive
         faster than its disk can compact them"
+  # A single node syncs its journal, and a member its replicated log.
+  - alert: KvstoreDiskSlow
+    expr: histogram_quantile(0.99,
+        rate(kvstore_journal_sync_duration_seconds_bucket[5m])) > 0.25
+      or histogram_quantile(0.99,
+        rate(kvstore_replication_log_sync_duration_seconds_bucket[5m])) > 0.25
+    for: 5m
+    labels: {severity: ticket}
+    annotations:
+      summary: "the disk of {{ $labels.instance }} syncs slowly, which delays
+        writes: see its log (slow_sync)"
+  # Adapt the limit to your application.
+  - alert: KvstoreRequestsSlow
+    expr: histogram_quantile(0.99, sum without (protocol) (
+        rate(kvstore_operation_duration_seconds_bucket{op=~"get|put"}[5m]))) > 0.5
+    for: 5m
+    labels: {severity: ticket}
+    annotations:
+      summary: "1 % of the {{ $labels.op }} requests at {{ $labels.instance }} take
+        over half a second: see its log, and kvctl top"
+  - alert: KvstoreTokenEnds
+    expr: 0 < kvstore_token_end_timestamp_seconds < time() + 7 * 86400
+    labels: {severity: ticket}
+    annotations:
+      summary: "a token of {{ $labels.instance }} expires within a week, and its
+        clients with it: kvctl status names the user"
   - alert: KvstoreWorkersRestart
     expr: increase(kvstore_worker_failures_total[1h]) > 3
     labels: {severity: ticket}
@@ -163,6 +189,15 @@ groups:
     labels: {severity: ticket}
     annotations:
       summary: "{{ $labels.instance }} is lagging behind its cluster"
+  # A second site would lose this much. The leader also reports a stopped member.
+  - alert: KvstoreMemberLags
+    expr: kvstore_replication_lag_seconds > 60 or
+      kvstore_replication_peer_lag_seconds > 60
+    for: 1m
+    labels: {severity: ticket}
+    annotations:
+      summary: "{{ or $labels.peer $labels.instance }} is more than a minute
+        behind its leader: see kvctl cluster status"
   - alert: KvstoreClockOff
     expr: kvstore_replication_clock_error_seconds > 0
     for: 5m

@@ -258,14 +258,24 @@ secret_is_weak(struct slice text)
 	    memory_of(&cost_small) * cost_small.p;
 }
 
-bool
-secret_has_ended(struct slice text, uint64_t now_s)
+uint64_t
+secret_end_s(struct slice text)
 {
 	struct parts parts;
 	int64_t end_s;
 
 	return take_apart(text, &parts) && text_take(&parts.end, "@") &&
-	    decimal_parse(parts.end, &end_s) && (uint64_t)end_s <= now_s;
+		decimal_parse(parts.end, &end_s)
+	    ? (uint64_t)end_s
+	    : UINT64_MAX;
+}
+
+bool
+secret_has_ended(struct slice text, uint64_t now_s)
+{
+	uint64_t end_s = secret_end_s(text);
+
+	return end_s != UINT64_MAX && end_s <= now_s;
 }
 
 bool

@@ -69,6 +69,9 @@ bool secret_names_cost(struct slice text);
 /* Returns true for a password whose hash is weaker than either cost. */
 bool secret_is_weak(struct slice text);
 
+/* Returns its expiry in seconds since 1970, or UINT64_MAX if it has none. */
+uint64_t secret_end_s(struct slice text);
+
 /* Whether it has ended by then. */
 bool secret_has_ended(struct slice text, uint64_t now_s);
 

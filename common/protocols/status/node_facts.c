@@ -4,7 +4,9 @@
 #include "common/health/health_survey.h"
 #include "common/ipc/index_status.h"
 #include "common/ipc/password_state.h"
+#include "common/ipc/token_expiry.h"
 #include "common/os/clock.h"
+#include "common/os/small_file.h"
 #include "common/store/backup_status.h"
 #include "common/protocols/status/cluster_voters.h"
 
@@ -166,6 +168,27 @@ add_password(json_t *facts)
 		    facts, "open_users", json_string(state.open_users));
 }
 
+static void
+add_token(json_t *facts)
+{
+	struct token_expiry expiry = {0};
+	struct buffer bytes = {0};
+	struct error ignored;
+
+	if (small_file_read(file_system_real(),
+		field_text(json_object_get(facts, "server"), "runtime_dir"),
+		TOKEN_EXPIRY_FILE, sizeof(expiry), &bytes,
+		&ignored) == STATUS_OK &&
+	    buffer_size(&bytes) == sizeof(expiry))
+		memcpy(&expiry, buffer_slice(&bytes).data, sizeof(expiry));
+	buffer_deinit(&bytes);
+	expiry.user[sizeof(expiry.user) - 1] = '\0';
+	if (expiry.end_s != 0)
+		json_object_set_new(facts, "next_token",
+		    json_pack("{s:s, s:I}", "user", expiry.user, "end_s",
+			(json_int_t)expiry.end_s));
+}
+
 void
 node_facts_add_files(json_t *facts)
 {
@@ -175,6 +198,7 @@ node_facts_add_files(json_t *facts)
 
 	add_backups(facts);
 	add_password(facts);
+	add_token(facts);
 	survey_workers(json_object_get(facts, "server"), &survey);
 	add_requests(facts, &survey);
 	if (indexer == NULL)

@@ -2,12 +2,14 @@
 
 #include <inttypes.h>
 
+#include "common/base/arithmetic.h"
 #include "common/log/log.h"
 #include "common/loop/loop.h"
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/metrics/metrics.h"
 #include "common/net/stream_spool.h"
 #include "frontend/core/session/session.h"
+#include "frontend/core/session/session_limits.h"
 #include "frontend/core/session/session_memory.h"
 
 /* A chunk usually ends with a small element, which fits in the extra room. */
@@ -170,7 +172,11 @@ fill(struct stream_source *stream_source, struct buffer *chunk)
 		waits = run_step(source, chunk, &is_end);
 		cold_reads_let_wait(front->cold, false);
 	}
+	stream_source->expected_bytes =
+	    u64_excess(stream_source->expected_bytes, buffer_size(chunk));
 	memory_quota_take(&front->chunks, &source->claim, chunk->capacity);
+	if (source->session->address != NULL)
+		session_limits_charge_output(source->session);
 	return is_end ? SOURCE_DONE : waits ? SOURCE_WAITING : SOURCE_READY;
 }
 

@@ -295,6 +295,8 @@ struct session {
 	struct client_use *address;
 	struct client_use *user; /* NULL also as long as he is nobody by name */
 	uint64_t counted_bytes; /* of all that was taken of the stream */
+	uint64_t counted_output_bytes; /* of stream_output_end() */
+	bool is_uncharged; /* the last request was, and so is its reply */
 	/* The SELECT, MULTI or queued commands that are not charged yet. */
 	uint64_t prelude_requests;
 	uint64_t prelude_bytes;

@@ -3,13 +3,14 @@
  *   set up again   waiter front stream protocol_state state rest address user
  *                  link traced has_part kept_bytes replay_end marker_waiter
  *                  prelude_requests prelude_bytes allowance_due_ns
- *                  allowance_timer
+ *                  allowance_timer counted_bytes counted_output_bytes
  *   unset once it is settled, or set again by the next request
  *                  is_paused has_ended writes is_in_trial is_parked
  *                  request_claim parser_bytes copy_claim replies permit cold
  *                  owner_wait_ms owner_wait_end request arrived_ns delayed_ns
  *                  delayed_end held_place held_ns busy_link next_write
  *                  has_yielded output_wait_end_ns spent_turn_ns paced
+ *                  is_uncharged
  *   never passed   is_bridge has_allowance
  *   of the stop    spared_since_ms slow_since_ms is_passed
  */
@@ -19,6 +20,7 @@
 #include "common/net/spool_handover.h"
 #include "common/net/stream_handover.h"
 #include "common/net/stream_read_ahead.h"
+#include "frontend/core/session/session_limits.h"
 #include "frontend/core/session/session_memory.h"
 #include "frontend/core/session/session_private.h"
 #include "frontend/core/session/session_requests.h"
@@ -171,8 +173,7 @@ session_decode(
 	session = session_create(front, stream, protocol, head.is_operator);
 	stream_set_context(stream, session);
 	sort_in(session);
-	session->counted_bytes =
-	    stream_received_bytes(stream) - stream_input(stream).size;
+	session_limits_skip_past(session);
 	code_session(session, coder);
 	if (coder->input.size > 0)
 		decode_spooled_request(session, coder);

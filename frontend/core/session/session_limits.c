@@ -36,12 +36,19 @@ session_limits_leave(struct session *session)
 }
 
 void
+session_limits_skip_past(struct session *session)
+{
+	session->counted_bytes = stream_received_bytes(session->stream) -
+	    stream_input(session->stream).size;
+	session->counted_output_bytes = stream_output_end(session->stream);
+}
+
+void
 session_limits_renew(struct session *session)
 {
 	session_limits_leave(session);
 	session_limits_enter(session);
-	session->counted_bytes = stream_received_bytes(session->stream) -
-	    stream_input(session->stream).size;
+	session_limits_skip_past(session);
 }
 
 bool
@@ -130,15 +137,44 @@ charge_prelude(struct session *session)
 	session->prelude_requests = session->prelude_bytes = 0;
 }
 
+/* Returns the output since the last call. */
+static uint64_t
+take_output(struct session *session)
+{
+	uint64_t bytes = u64_excess(
+	    stream_output_end(session->stream), session->counted_output_bytes);
+
+	session->counted_output_bytes += bytes;
+	return bytes;
+}
+
+void
+session_limits_charge_output(struct session *session)
+{
+	struct front *front = session->front;
+	uint64_t bytes = take_output(session);
+
+	if (!session->is_uncharged && session->rest != SESSION_LISTENING)
+		client_limits_charge(&front->client_limits, use_of(session), 0,
+		    bytes, loop_now_ns(front->loop));
+}
+
 void
 session_limits_charge(struct session *session, const struct request *request)
 {
 	uint64_t taken_bytes = stream_received_bytes(session->stream) -
 	    stream_input(session->stream).size;
-	uint64_t bytes = taken_bytes - session->counted_bytes +
-	    buffer_size(request->out) - request->mark;
+	uint64_t reply_bytes = buffer_size(request->out) - request->mark;
+	uint64_t output_bytes = take_output(session);
+	uint64_t bytes = taken_bytes - session->counted_bytes + reply_bytes;
 
+	/* A queued read pays in advance, for the reply of its trial. */
+	session->counted_output_bytes += u64_excess(reply_bytes, output_bytes);
+	/* Messages to a subscriber are not replies. */
+	if (session->rest != SESSION_LISTENING)
+		bytes += u64_excess(output_bytes, reply_bytes);
 	session->counted_bytes = taken_bytes;
+	session->is_uncharged = request->is_uncharged;
 	session->allowance_due_ns = 0;
 	/* Otherwise each retry of a transaction would prolong the refusals. */
 	if (request->is_excess) {

@@ -47,4 +47,12 @@ session_limits_check(struct session *session, struct error *err) MUST_CHECK;
 void
 session_limits_charge(struct session *session, const struct request *request);
 
+/*
+ * Charges replies that follow their requests later, such as results of writes.
+ */
+void session_limits_charge_output(struct session *session);
+
+/* Leaves the traffic so far uncharged. */
+void session_limits_skip_past(struct session *session);
+
 #endif

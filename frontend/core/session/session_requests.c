@@ -16,6 +16,7 @@
 #include "common/engine/reader/write_status.h"
 #include "common/loop/loop.h"
 #include "common/net/stream_hold.h"
+#include "frontend/core/session/admin_log.h"
 #include "frontend/core/session/commits.h"
 #include "frontend/core/session/failed_write.h"
 #include "frontend/core/session/queued_reads.h"
@@ -424,6 +425,10 @@ submit(struct session *session, struct request *request)
 	write->operation = (uint8_t)request->operation;
 	if (UNLIKELY(front->trace != NULL))
 		write->is_traced = trace_written(session, request, false);
+	if (UNLIKELY(
+		request->batch->end.range_count > request->begun.range_count))
+		admin_log_ranges(&session->identity,
+		    batch_builder_since(request->batch, &request->begun));
 	write->batch = commits_send(
 	    front, &session->waiter, session, request->batch, &request->begun);
 	pending_writes_push(&session->writes, write);
@@ -865,6 +870,8 @@ finish_reply(struct session *session, const struct pending_write *write,
 	}
 	if (LIKELY(session->stream != NULL))
 		session_reply_count(session);
+	if (UNLIKELY(session->address != NULL))
+		session_limits_charge_output(session);
 	if (session->writes.count == 0)
 		on_settled(session);
 }

@@ -1,6 +1,7 @@
 #include "frontend/core/worker/memory_quota.h"
 
 #include "common/base/check.h"
+#include "common/metrics/metrics.h"
 
 void
 memory_quota_init(struct memory_quota *quota, size_t bytes_max)
@@ -238,6 +239,7 @@ memory_quota_evict_stalled(struct memory_quota *quota)
 	    (claim = find_largest_evictable(quota)) != NULL) {
 		used -= claim->bytes;
 		claim->is_evictable = false;
+		metrics_add(METRIC_CLIENTS_EVICTED, 0, 0, 1);
 		claim->evict(claim);
 	}
 }

@@ -67,6 +67,7 @@ fill_chunk(struct stream_source *source, struct buffer *chunk)
 	}
 	buffer_commit(chunk, (size_t)size);
 	reply->offset += (uint64_t)size;
+	source->expected_bytes = reply->size_bytes - reply->offset;
 	reply->poll_count = 0;
 	return reply->offset < reply->size_bytes ? SOURCE_READY : SOURCE_DONE;
 }
@@ -97,7 +98,8 @@ file_reply_send(struct session *session, int fd, uint64_t size_bytes)
 	*reply = (struct file_reply){
 	    .source = {.fill = fill_chunk,
 		.close = close_reply,
-		.memory_bytes = CHUNK_BYTES},
+		.memory_bytes = CHUNK_BYTES,
+		.expected_bytes = size_bytes},
 	    .stream = session->stream,
 	    .timer = loop_timer_create(session->front->loop, on_timer, reply),
 	    .fd = fd,

@@ -12,7 +12,7 @@
 #include "common/base/text.h"
 #include "common/codec/decimal.h"
 #include "common/loop/loop.h"
-#include "common/net/stream_shared.h"
+#include "common/net/stream_source.h"
 #include "common/protocols/access/command_set.h"
 #include "frontend/core/session/write_fence.h"
 #include "frontend/core/worker/front.h"
@@ -92,8 +92,7 @@ describe(const struct resp_server *server, const struct session *session,
 	const struct stream *stream = session->stream;
 	uint64_t now_ms = loop_now_ms(session->front->loop);
 	size_t input = stream_input(stream).size;
-	size_t waiting =
-	    stream_output_waiting(stream) + stream_shared_bytes(stream);
+	struct stream_backlog output = stream_backlog(stream);
 	char command[METRICS_ROW_NAME_BYTES] = "NULL";
 	char peer[RESP_ADDRESS_BYTES_MAX];
 	char local[RESP_ADDRESS_BYTES_MAX];
@@ -121,7 +120,8 @@ describe(const struct resp_server *server, const struct session *session,
 	    "id=%" PRIu64 " addr=%s laddr=%s fd=%d name=%.*s age=%" PRIu64
 	    " idle=%" PRIu64 " flags=%s db=%u sub=%u psub=%u ssub=%u multi=%d "
 	    "qbuf=%zu qbuf-free=0 argv-mem=0 multi-mem=%zu rbs=0 rbp=0 obl=%zu "
-	    "oll=0 omem=0 tot-mem=%zu events=%s cmd=%s user=%s "
+	    "oll=%zu omem=%" PRIu64 " tot-mem=%" PRIu64
+	    " events=%s cmd=%s user=%s "
 	    "redir=%" PRId64 " resp=%u lib-name=%.*s lib-ver=%.*s\n",
 	    number_of(server, session), peer, local, stream_fd(stream),
 	    (int)buffer_size(&client->name),
@@ -132,8 +132,9 @@ describe(const struct resp_server *server, const struct session *session,
 	    subscriber->counts[SUBSCRIPTION_PATTERN],
 	    subscriber->counts[SUBSCRIPTION_SHARDED],
 	    client->transaction != NULL ? (int)resp->queued : -1, input, queued,
-	    waiting, sizeof(*session) + input + queued + waiting,
-	    waiting > 0 ? "rw" : "r", command,
+	    stream_output_waiting(stream), output.source_count, output.bytes,
+	    sizeof(*session) + input + queued + output.bytes,
+	    output.bytes + output.source_count > 0 ? "rw" : "r", command,
 	    identity_name(&session->identity),
 	    resp->tracker != NULL ? (int64_t)resp->tracker->redirect : -1,
 	    client->is_resp3 ? 3 : 2,

@@ -192,7 +192,6 @@ write_stats(struct telling *telling)
 	    "instantaneous_output_kbps:%.2f\r\n",
 	    (double)usage[METRIC_USAGE_RECEIVED_RATE] / 1024,
 	    (double)usage[METRIC_USAGE_SENT_RATE] / 1024);
-	fixed(telling, "evicted_clients:0\r\n");
 	line(telling, "pubsub_channels",
 	    resp_messages_names(front, SUBSCRIPTION_CHANNEL));
 	line(telling, "pubsub_patterns",
@@ -217,9 +216,9 @@ write_replicas(
 		if (cluster_map_is_replica(map, i))
 			buffer_printf(&lines,
 			    "slave%zu:ip=%s,port=%u,state=online,offset=" NUMBER
-			    ",lag=0\r\n",
+			    ",lag=" NUMBER "\r\n",
 			    count++, map->nodes[i].host, map->nodes[i].port,
-			    offset);
+			    offset, map->nodes[i].lag_ms / 1000);
 	line(telling, "connected_slaves", count);
 	buffer_append_slice(&telling->text, buffer_slice(&lines));
 	buffer_deinit(&lines);
@@ -254,10 +253,10 @@ write_replication(struct telling *telling)
 	if (role.is_replica)
 		buffer_printf(&telling->text,
 		    "role:slave\r\nmaster_host:%s\r\nmaster_port:%u\r\n"
-		    "master_link_status:%s\r\nmaster_sync_in_progress:0\r\n"
+		    "master_link_status:%s\r\nmaster_sync_in_progress:%d\r\n"
 		    "slave_repl_offset:" NUMBER "\r\nslave_read_only:%d\r\n",
 		    role.master_host, role.master_port,
-		    role.is_linked ? "up" : "down",
+		    role.is_linked ? "up" : "down", role.is_copying,
 		    view_reader_sequence(front->reader), !role.accepts_writes);
 	else
 		fixed(telling, "role:master\r\n");

@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/failure_timeout.h"
 #include "common/base/mem.h"
 #include "common/loop/loop.h"
@@ -15,6 +16,7 @@
 #include "common/metrics/metrics_segment.h"
 #include "common/metrics/metrics_series.h"
 #include "common/net/stream.h"
+#include "common/net/stream_source.h"
 #include "common/os/clock.h"
 #include "common/os/small_file.h"
 #include "common/worker/settings.h"
@@ -38,6 +40,7 @@ static const struct {
     {"#rejected_connections", METRIC_CONNECTIONS_REFUSED},
     {"#expired_keys", METRIC_EXPIRED_KEYS},
     {"#evicted_keys", METRIC_EVICTED_KEYS},
+    {"#evicted_clients", METRIC_CLIENTS_EVICTED},
     {"#keyspace_hits", METRIC_KEYSPACE_HITS},
     {"#keyspace_misses", METRIC_KEYSPACE_MISSES},
 };
@@ -94,7 +97,8 @@ tell_clients(const struct front *front)
 		bytes +=
 		    sizeof(*session) + sizeof(struct resp) + input + output;
 		input_max = input > input_max ? input : input_max;
-		output_max = output > output_max ? output : output_max;
+		output_max =
+		    u64_max(output_max, stream_backlog(session->stream).bytes);
 	}
 	tell(METRIC_USAGE_CLIENTS, bytes);
 	tell(METRIC_USAGE_INPUT_MAX, input_max);

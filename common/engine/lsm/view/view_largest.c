@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/buffer.h"
 #include "common/base/check.h"
 #include "common/base/mem.h"
@@ -20,6 +21,13 @@
 /* The limits on the work of one run. */
 #define BLOCKS_PER_RUN 16384u
 #define ENTRIES_PER_RUN 2048u
+#define SAMPLES_PER_RUN 16U
+
+/* Of all tables together. Closer samples would read the same block again. */
+#define SAMPLES_MAX 4096U
+#define SAMPLE_BYTES_MIN 4096U
+/* Deleted values count until their elements have been collected. */
+#define WEIGHTS_MAX 256U
 
 struct candidate {
 	struct buffer key;
@@ -27,10 +35,18 @@ struct candidate {
 	uint64_t sequence;
 };
 
+/* A large value, and the size of its elements that were seen or sampled. */
+struct weight {
+	uint64_t version; /* 0: none */
+	uint64_t bytes;
+};
+
 enum step {
 	STEP_MEMTABLES,
 	STEP_TABLES,
+	STEP_SAMPLES,
 	STEP_VERIFY, /* which candidates nothing newer has replaced */
+	STEP_WEIGH, /* the heaviest large values, by their metadata */
 	STEP_DONE,
 };
 
@@ -52,6 +68,10 @@ struct view_largest {
 	/* From the largest on. */
 	struct candidate candidates[LARGEST_CANDIDATES];
 	size_t count;
+	uint64_t sample_bytes; /* of tables, between two samples */
+	uint64_t offset; /* of the next sample in the table */
+	struct weight run; /* of the latest elements, which are in key order */
+	struct weight weights[WEIGHTS_MAX]; /* in no order */
 	struct large_entry found[LARGEST_COUNT_MAX];
 	size_t found_count;
 };
@@ -69,6 +89,11 @@ view_largest_create(struct view *view, struct key_spaces spaces,
 	largest->slots = slot_table_retain(slots);
 	largest->sequence_max = sequence_max;
 	largest->now_ms = now_ms;
+	for (size_t i = 0; i < view_describe(view)->table_count; i++)
+		largest->sample_bytes +=
+		    view_describe(view)->tables[i].size_bytes;
+	largest->sample_bytes =
+	    u64_max(largest->sample_bytes / SAMPLES_MAX, SAMPLE_BYTES_MIN);
 	return largest;
 }
 
@@ -138,6 +163,47 @@ consider(struct view_largest *largest, const struct entry *entry)
 	buffer_append_slice(&candidates[place].key, entry->key);
 }
 
+/* The run replaces the lightest value, if it is heavier. */
+static void
+end_run(struct view_largest *largest)
+{
+	struct weight *lightest = &largest->weights[0];
+	struct weight run = largest->run;
+
+	largest->run = (struct weight){0};
+	for (size_t i = 0; i < WEIGHTS_MAX; i++) {
+		struct weight *weight = &largest->weights[i];
+
+		if (weight->version == run.version) {
+			weight->bytes += run.bytes;
+			return;
+		}
+		if (weight->bytes < lightest->bytes)
+			lightest = weight;
+	}
+	if (run.bytes > lightest->bytes)
+		*lightest = run;
+}
+
+/* If the entry holds elements, counts `bytes` for their value. */
+static void
+weigh(struct view_largest *largest, const struct entry *entry, uint64_t bytes)
+{
+	uint64_t version;
+
+	if (entry->kind != ENTRY_PUT ||
+	    key_space_database(&largest->spaces, entry->key) !=
+		(int)ELEMENTS_DATABASE ||
+	    !large_key_version(key_space_strip(&largest->spaces,
+				   ELEMENTS_DATABASE, entry->key),
+		&version))
+		return;
+	if (version != largest->run.version)
+		end_run(largest);
+	largest->run.version = version;
+	largest->run.bytes += bytes;
+}
+
 static enum status
 walk_memtable(struct view_largest *largest, struct error *err)
 {
@@ -153,6 +219,7 @@ walk_memtable(struct view_largest *largest, struct error *err)
 	for (unsigned i = 0;
 	     status == STATUS_OK && it->valid && i < ENTRIES_PER_RUN; i++) {
 		consider(largest, &it->entry);
+		weigh(largest, &it->entry, it->entry.value.size);
 		status = it->ops->next(it, err);
 	}
 	if (status == STATUS_OK && !it->valid) {
@@ -188,6 +255,37 @@ walk_table(struct view_largest *largest, struct error *err)
 	return STATUS_OK;
 }
 
+static enum status
+sample_table(struct view_largest *largest, struct error *err)
+{
+	uint64_t size_bytes =
+	    view_describe(largest->view)->tables[largest->index].size_bytes;
+	struct entry entry;
+	double ignored;
+
+	for (unsigned i = 0;
+	     i < SAMPLES_PER_RUN && largest->offset < size_bytes; i++) {
+		struct table_reader *table =
+		    largest->view->tables[largest->index].reader;
+
+		if (table_reader_summary(table)->entry_count > 0) {
+			if (table_reader_entry_at(table,
+				(double)largest->offset / (double)size_bytes,
+				&largest->pin, &entry, &ignored,
+				err) != STATUS_OK)
+				return err->code;
+			weigh(largest, &entry, largest->sample_bytes);
+		}
+		largest->offset += largest->sample_bytes;
+		largest->has_moved = true;
+	}
+	if (largest->offset >= size_bytes) {
+		largest->offset -= size_bytes;
+		largest->index++;
+	}
+	return STATUS_OK;
+}
+
 /* *out is zeroed if the key is absent or has expired. */
 static enum status
 find_entry(const struct view_largest *largest, struct slice key,
@@ -208,40 +306,50 @@ find_entry(const struct view_largest *largest, struct slice key,
 	return status;
 }
 
-/*
- * Replaces a key of ELEMENTS_DATABASE by that of the detached value whose
- * chunk it is, or else by an empty one.
- */
-static enum status
-find_string_key(
-    struct view_largest *largest, struct slice *key, struct error *err)
+/* Inserts a key by its size. Sampling may find a long string a second time. */
+static void
+add_found(struct view_largest *largest, struct slice key, uint64_t bytes)
 {
-	struct slice chunk =
-	    key_space_strip(&largest->spaces, ELEMENTS_DATABASE, *key);
-	struct large_key owner;
+	struct large_entry *found = largest->found;
+	size_t place = 0;
+
+	if (bytes <= LARGEST_BYTES_MIN || is_foreign(largest, key))
+		return;
+	for (size_t i = 0; i < largest->found_count; i++) {
+		if (slice_equal(found[i].key, key))
+			return;
+		place += found[i].bytes >= bytes;
+	}
+	if (place == LARGEST_COUNT_MAX)
+		return;
+	if (largest->found_count < LARGEST_COUNT_MAX)
+		largest->found_count++;
+	memmove(&found[place + 1], &found[place],
+	    (largest->found_count - 1 - place) * sizeof(*found));
+	found[place] = (struct large_entry){key, bytes};
+}
+
+/* Adds the large value of this version, unless it was deleted or replaced. */
+static enum status
+add_large(struct view_largest *largest, uint64_t version, struct error *err)
+{
+	struct large_key owner = large_owner_key(version);
 	struct slice stored;
 	struct entry entry;
 	struct large large;
-	uint64_t version;
 
-	*key = SLICE_EMPTY;
-	if (!large_key_version(chunk, &version))
-		return STATUS_OK;
-	owner = large_owner_key(version);
 	CHECK(key_space_place(&largest->spaces, ELEMENTS_DATABASE,
 	    large_key_slice(&owner), &largest->memory, &stored));
 	if (find_entry(largest, stored, &entry, err) != STATUS_OK)
 		return err->code;
-	if (entry.value.size == 0 ||
-	    slice_equal(chunk, large_key_slice(&owner)))
+	if (entry.value.size == 0)
 		return STATUS_OK;
 	stored = arena_dup(&largest->memory, entry.value);
 	if (find_entry(largest, stored, &entry, err) != STATUS_OK)
 		return err->code;
 	if (value_type_has_header(entry.type) &&
-	    large_open(entry.value, &large) && large.is_detached &&
-	    large.version == version)
-		*key = stored;
+	    large_open(entry.value, &large) && large.version == version)
+		add_found(largest, stored, large.bytes);
 	return STATUS_OK;
 }
 
@@ -251,18 +359,18 @@ verify(struct view_largest *largest, const struct candidate *candidate,
 {
 	struct slice key = buffer_slice(&candidate->key);
 	struct entry entry;
+	uint64_t version;
 
 	if (find_entry(largest, key, &entry, err) != STATUS_OK)
 		return err->code;
 	if (entry.sequence != candidate->sequence)
 		return STATUS_OK;
-	if (key_space_database(&largest->spaces, key) ==
-		(int)ELEMENTS_DATABASE &&
-	    find_string_key(largest, &key, err) != STATUS_OK)
-		return err->code;
-	if (key.size > 0 && !is_foreign(largest, key))
-		largest->found[largest->found_count++] =
-		    (struct large_entry){key, candidate->bytes};
+	if (key_space_database(&largest->spaces, key) != (int)ELEMENTS_DATABASE)
+		add_found(largest, key, candidate->bytes);
+	else if (large_key_version(
+		     key_space_strip(&largest->spaces, ELEMENTS_DATABASE, key),
+		     &version))
+		return add_large(largest, version, err);
 	return STATUS_OK;
 }
 
@@ -276,10 +384,12 @@ step_end(const struct view_largest *largest)
 	case STEP_MEMTABLES:
 		return view->memtable_count;
 	case STEP_TABLES:
+	case STEP_SAMPLES:
 		return view->table_count;
+	case STEP_VERIFY:
+		return largest->count;
 	default:
-		return largest->found_count < LARGEST_COUNT_MAX ? largest->count
-								: 0;
+		return WEIGHTS_MAX;
 	}
 }
 
@@ -287,19 +397,26 @@ static enum status
 run_guarded(void *context, struct error *err)
 {
 	struct view_largest *largest = context;
+	enum status status = STATUS_OK;
 
 	switch (largest->step) {
 	case STEP_MEMTABLES:
 		return walk_memtable(largest, err);
 	case STEP_TABLES:
 		return walk_table(largest, err);
+	case STEP_SAMPLES:
+		return sample_table(largest, err);
+	case STEP_VERIFY:
+		status =
+		    verify(largest, &largest->candidates[largest->index], err);
+		break;
 	default:
-		if (verify(largest, &largest->candidates[largest->index],
-			err) != STATUS_OK)
-			return err->code;
-		largest->index++;
-		return STATUS_OK;
+		if (largest->weights[largest->index].version != 0)
+			status = add_large(largest,
+			    largest->weights[largest->index].version, err);
 	}
+	largest->index += status == STATUS_OK;
+	return status;
 }
 
 enum status
@@ -310,6 +427,7 @@ view_largest_run(struct view_largest *largest, struct table_misses *misses,
 
 	while (
 	    largest->step < STEP_DONE && largest->index >= step_end(largest)) {
+		end_run(largest);
 		largest->step++;
 		largest->index = 0;
 	}

@@ -1,11 +1,14 @@
 /*
- * view_largest - finds the largest entries of a view without reading it all.
+ * view_largest - finds the largest values of a view without reading it all.
  *
  * An entry larger than a block gets its own block, and a table lists the sizes
  * of its blocks, so only 16 bytes per block are examined. Entries smaller than
  * LARGEST_BYTES_MIN are not distinguished. Memtables are scanned without their
- * values. Entries that a newer one has replaced are omitted. The chunk of a
- * detached string is reported under the string's key.
+ * values. Entries that a newer one has replaced are omitted.
+ *
+ * A value that spans many entries (common/engine/types/large.h) is found by
+ * samples at even distances, and then has the exact size of its metadata. One
+ * below 1/4096 of all tables may be missed.
  *
  * Ownership  A search keeps its view open until it is closed.
  * Threads    The view's thread.

@@ -114,6 +114,8 @@ defer_names(struct resp_call *call, uint32_t first, struct slice key,
 	options.arguments = buffer_slice(&encoded);
 	names = resp_defer(call, &options);
 	names->write = write;
+	names->part.source.stream.expected_bytes =
+	    buffer_size(&call->task->gathered) / first * (call->count - first);
 	buffer_deinit(&encoded);
 }
 

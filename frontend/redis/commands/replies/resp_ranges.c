@@ -317,8 +317,7 @@ step_part(struct resp_part *part, const struct tcp_store *store,
 }
 
 static void
-defer_cursor(
-    struct resp_call *call, uint32_t index, const struct cursor *cursor)
+defer_cursor(struct resp_call *call, uint32_t index, const struct step *step)
 {
 	const struct resp_part_options options = {
 	    .size = sizeof(struct cursor_part),
@@ -326,7 +325,9 @@ defer_cursor(
 	    .key = call->arguments[index]};
 	struct cursor_part *part = resp_defer(call, &options);
 
-	part->cursor = *cursor;
+	part->cursor = *step->cursor;
+	part->part.source.stream.expected_bytes = step->view->bytes /
+	    u64_max(step->view->count, 1) * step->cursor->wanted;
 }
 
 /* Replies that are built in memory */
@@ -419,7 +420,7 @@ write_listing(struct resp_call *call, const struct resp_listing *listing,
 		status = resp_check_collected(written, &err);
 	if (status == STATUS_OK && step->cursor->wanted > 0) {
 		if (resp_can_defer(call)) {
-			defer_cursor(call, listing->index, step->cursor);
+			defer_cursor(call, listing->index, step);
 		} else if (call->may_move) {
 			resp_take_back(call, listing->mark);
 			call->moves = true;
