@@ -119,7 +119,7 @@ $(call library,kvctl,\
     migrate/to_redis/redis_export_large.c \
     migrate/to_redis/redis_export_libraries.c migrate/to_redis/redis_target.c \
     migrate/to_redis/write_count.c \
-    node/backup_claim.c \
+    node/backup_claim.c node/bundle.c node/redaction.c \
     node/collection_sweep.c node/doctor.c \
     node/facts_source.c node/index_verbs.c node/limit_verbs.c \
     node/node_verbs.c node/password_report.c node/refused_files.c \
@@ -161,6 +161,7 @@ $(call unit_tests,kvctl,\
     connect/test_client_config \
     data/test_watch_verb \
     migrate/formats/test_import_rdb migrate/formats/test_import_reader \
+    node/test_redaction \
     shard/test_byte_balance shard/test_move_backlog shard/test_move_plan \
     shard/test_rejoin_slots \
     trace/test_top_counts trace/test_trace_line,\

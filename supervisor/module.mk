@@ -8,7 +8,8 @@ $(call library,supervisor,\
     plan/configuration.c plan/file_copies.c plan/named_files.c plan/plan.c \
     plan/roles.c \
     resources/data_directory.c resources/data_files.c resources/listen.c \
-    resources/runtime_directory.c resources/socket_file.c \
+    resources/runtime_directory.c resources/settings_record.c \
+    resources/socket_file.c \
     workers/child.c workers/count_request.c workers/handover.c \
     workers/live_settings.c workers/programs.c workers/restart_policy.c \
     workers/spawn.c workers/stop_notice.c,\

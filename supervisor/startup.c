@@ -34,6 +34,7 @@
 #include "supervisor/plan/named_files.h"
 #include "supervisor/resources/data_directory.h"
 #include "supervisor/resources/runtime_directory.h"
+#include "supervisor/resources/settings_record.h"
 #include "supervisor/resources/socket_file.h"
 #include "supervisor/supervisor.h"
 
@@ -126,6 +127,7 @@ open_directories(struct supervisor *supervisor, struct error *err)
 	    hold_logins(supervisor, err) != STATUS_OK ||
 	    release_change_begin_trial(supervisor, err) != STATUS_OK)
 		return err->code;
+	settings_record_save(options.data_path, supervisor->config);
 	if (reexec_needs_gate(supervisor->reexec) &&
 	    strcmp(config_text(supervisor->config, CONFIG_SHARDS_ENABLED),
 		"yes") == 0 &&

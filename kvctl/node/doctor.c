@@ -21,6 +21,7 @@
 #include "common/os/process_rank.h"
 #include "kvctl/backup/backup_tracking.h"
 #include "kvctl/cli/advice.h"
+#include "kvctl/cli/arguments.h"
 #include "kvctl/connect/control.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/cli/kvctl.h"
@@ -29,6 +30,7 @@
 #include "kvctl/connect/remote_facts.h"
 #include "kvctl/db/unfinished_import.h"
 #include "kvctl/node/backup_claim.h"
+#include "kvctl/node/bundle.h"
 #include "kvctl/node/facts_source.h"
 #include "kvctl/node/password_report.h"
 #include "kvctl/backup/s3/s3_client.h"
@@ -509,20 +511,43 @@ examine_remote(struct doctor *doctor, const struct kvctl *kvctl)
 	return EXIT_DONE;
 }
 
+/* With a bundle, the exit code says only whether that was written. */
+static enum exit_code
+write_bundle(const struct doctor *doctor, const struct kvctl *kvctl)
+{
+	const char *path = kvctl->arguments->options[OPTION_BUNDLE];
+	struct error err;
+
+	if (bundle_write(kvctl, doctor->processes, path, &err) != STATUS_OK)
+		return kvctl_refuse(&err);
+	if (!kvctl->is_json)
+		printf(
+		    "wrote %s, which has no secret, value or key name\n", path);
+	return EXIT_DONE;
+}
+
 /* DONE if all is well; UNREACHABLE if no node runs; else REFUSED. */
 enum exit_code
 kvctl_doctor(const struct kvctl *kvctl)
 {
-	struct doctor doctor = {.faults = json_array(),
+	bool wants_bundle = arguments_has(kvctl->arguments, OPTION_BUNDLE);
+	struct doctor doctor;
+	enum exit_code code;
+
+	if (wants_bundle && remote_facts_are_wanted())
+		return kvctl_say(EXIT_MISUSED,
+		    "--bundle reads the node's files: run it on the node's "
+		    "host, with --data-dir");
+	doctor = (struct doctor){.faults = json_array(),
 	    .notes = json_array(),
 	    .processes = json_array()};
-	enum exit_code code = remote_facts_are_wanted()
-	    ? examine_remote(&doctor, kvctl)
-	    : examine_local(&doctor, kvctl);
-
+	code = remote_facts_are_wanted() ? examine_remote(&doctor, kvctl)
+					 : examine_local(&doctor, kvctl);
 	if (code == EXIT_DONE && json_array_size(doctor.faults) > 0)
 		code = EXIT_REFUSED;
 	print(&doctor, kvctl);
+	if (wants_bundle)
+		code = write_bundle(&doctor, kvctl);
 	json_decref(doctor.faults);
 	json_decref(doctor.notes);
 	json_decref(doctor.processes);

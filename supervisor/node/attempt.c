@@ -12,6 +12,8 @@
 #include "supervisor/node/node.h"
 #include "supervisor/node/reexec.h"
 #include "supervisor/plan/configuration.h"
+#include "supervisor/resources/data_directory.h"
+#include "supervisor/resources/settings_record.h"
 #include "supervisor/workers/count_request.h"
 #include "supervisor/workers/live_settings.h"
 
@@ -201,6 +203,8 @@ succeed(struct supervisor *supervisor, struct buffer *reply)
 	supervisor->unapplied = attempt->unapplied;
 	supervisor->password_mark = attempt->password_mark;
 	changes_log(&attempt->unapplied);
+	settings_record_save(
+	    data_directory_path(supervisor->data), supervisor->config);
 	count_request_run(supervisor->children, supervisor->process_count);
 	reload_outcome_succeed(&supervisor->outcome,
 	    supervisor_handover_totals(supervisor, attempt->totals));

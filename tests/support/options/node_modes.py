@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import shutil
 from typing import Any
 
@@ -191,6 +192,30 @@ class Survivor(Stopped):
         return Cluster(self.test, 1).start().nodes[0]
 
 
+class Outvoted(Stopped):
+    """The other two voters are running."""
+
+    def start_node(self) -> Node:
+        return Cluster(self.test).start().nodes[0]
+
+
+class Switched(Members):
+    def reset(self) -> None:
+        self.cluster.wait_until_all_up()
+        self.first.wait_for(lambda: kvctl(
+            self.first, "cluster", "promote", "node3").returncode == 0)
+        super().reset()
+
+
+class Reported(Running):
+    def reset(self) -> None:
+        pathlib.Path(self.folder, "bundle.json").unlink(missing_ok=True)
+        super().reset()
+
+    def observe(self) -> Any:
+        return os.path.exists(self.folder + "/bundle.json")
+
+
 # kvctl config makes no connection, and prints the settings instead.
 SHOWN = [Differs(item.sample.replace("{", "").replace("}", ""))
          for item in CONNECTION if isinstance(item, Sends)]
@@ -202,7 +227,9 @@ MODES = [
     Mode("config", Fixture, *SHOWN, "--endpoint " + CLOSED_PORT,
          Differs("--data-dir missing", fails="missing")),
     *(Mode(verb + place, Running)
-      for verb in ("status", "doctor", "index list", "worker list")
+      for verb in ("status", "index list", "worker list")
+      for place in (LOCAL, NODE)),
+    *(Mode("doctor" + place, Reported, "--bundle bundle.json")
       for place in (LOCAL, NODE)),
     Mode("reload" + LOCAL, Reconfigured),
     Mode("worker restart http-0" + LOCAL, Running),
@@ -222,7 +249,9 @@ MODES = [
     Mode("cluster restart" + LOCAL, Alone),
     Mode("cluster upgrade" + LOCAL, Installed,
          Sooner("--force", beside="--timeout 1h", fixture=StuckIndex)),
-    Mode("cluster recover stopped", Survivor),
+    Mode("cluster switch node1 node2" + LOCAL, Switched),
+    Mode("cluster recover stopped", Survivor,
+         Differs("--force", beside="--apply", fixture=Outvoted)),
 
     Mode("db check stopped", Stopped),
     *(Mode("db dump stopped" + raw, Stopped, "--db 1", "--prefix a",
