@@ -63,6 +63,7 @@ class Cleanups(contextlib.ExitStack):
     """Stands in for the test case with which nodes register their cleanup."""
 
     addCleanup = contextlib.ExitStack.callback
+    enterContext = contextlib.ExitStack.enter_context
 
 
 class Peer:

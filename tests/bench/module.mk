@@ -23,7 +23,7 @@ $(call bench_program,bench_engine,storaged peers,$(patsubst \
 
 bench-programs: $(BENCH_PROGRAMS)
 
-bench: ## run benchmarks (ONLY=servers, peers, survey, fairness, engine, latency, scale, cluster, coordination, puts, shards, move, search or webdis)
+bench: ## run benchmarks (ONLY=servers, peers, survey, fairness, engine, latency, scale, cluster, coordination, puts, shards, move, second-site, sizing, search or webdis)
 	@for name in $(or $(ONLY),servers peers); do \
 	    $(MAKE) --no-print-directory bench-$$name \
 		$(if $(ONLY)$(ROUNDS),,ROUNDS=3) || exit; done
@@ -85,6 +85,11 @@ bench-move: deps-test
 	@./tests/support/newer_servers.sh $(NEWER_SERVERS)
 	@$(MAKE) --no-print-directory build
 	@./tests/bench/bench_move.py $(BUILD) $(BENCH_MOVE)
+
+.PHONY: bench-sizing bench-second-site
+bench-sizing bench-second-site: deps-test
+	@$(MAKE) $(QUIET) node-programs $(PEER_CLIENTS)
+	@./tests/bench/$(subst -,_,$@).py $(BUILD) $(BENCH_OPTIONS)
 
 .PHONY: bench-search
 bench-search: deps-vectors
