@@ -24,6 +24,7 @@ class RecordingWriter(threading.Thread):
         self.user = user
         self.sent_count = 0
         self.acknowledged = []
+        self.acknowledged_at = []  # the wall-clock time of each
         self.is_stopping = False
         test.addCleanup(self.stop)
         self.start()
@@ -35,6 +36,7 @@ class RecordingWriter(threading.Thread):
                 self.sent_count += 1
                 key = b"%s:%d" % (self.prefix.encode(), self.sent_count)
                 if client.call("SET", key, key) == b"OK":
+                    self.acknowledged_at.append(time.time())
                     self.acknowledged.append(key)
                 time.sleep(PAUSE_S)
         finally:

@@ -7,6 +7,8 @@ import subprocess
 import tempfile
 import time
 
+from nemesis.networks import NamespaceNetwork
+
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__),
                                     "..", "..", ".."))
 PATIENCE = 60
@@ -85,3 +87,22 @@ class Box:
                 except OSError:
                     assert time.monotonic() < deadline, folder
                     time.sleep(0.1)
+
+
+def connect_boxes(test, *names: str) -> list[Box]:
+    """Starts hosts that reach each other by these names, and nothing else."""
+    switch = NamespaceNetwork.make_namespace(test)
+    NamespaceNetwork.run(switch, "ip link add hub type bridge",
+                         "ip link set hub up")
+    hosts = "".join("%s %s\n" % (NamespaceNetwork.host(place), name)
+                    for place, name in enumerate(names))
+    boxes = [Box(test) for _ in names]
+    for place, box in enumerate(boxes):
+        NamespaceNetwork.run(
+            switch, "ip link add port%d type veth peer name eth0 netns %s" % (
+                place, box.first()), "ip link set port%d master hub up" % place)
+        box.run("hostname %s && printf '127.0.0.1 localhost\n%s' >/etc/hosts && "
+                "ip link set eth0 up && ip address add %s/24 dev eth0" % (
+                    names[place], hosts, NamespaceNetwork.host(place))
+                ).check_returncode()
+    return boxes
