@@ -465,7 +465,11 @@ table_reader_entry_at(struct table_reader *reader, double share,
 	uint64_t start = 0;
 	uint64_t low = 0;
 	uint64_t high = reader->block_count;
+	struct stored_block block = {0};
 
+	if (table_reader_expect_section(reader, pin, TABLE_SECTION_BLOCK_TABLE,
+		0, high * TABLE_BLOCK_RECORD_BYTES, false, err) != STATUS_OK)
+		return err->code;
 	/* The records are not verified: a wrong one leads to another block. */
 	while (low + 1 < high) {
 		uint64_t middle = low + (high - low) / 2;
@@ -479,7 +483,10 @@ table_reader_entry_at(struct table_reader *reader, double share,
 			end = at;
 		}
 	}
-	if (read_entry(reader, low,
+	if (find_block(reader, low, &block, err) != STATUS_OK ||
+	    (pin->misses != NULL &&
+		touch_block(reader, &block, pin, err) != STATUS_OK) ||
+	    read_entry(reader, low,
 		(double)(offset - start) / (double)(end - start + 1), pin, out,
 		err) != STATUS_OK)
 		return table_reader_wrap(reader, err);
