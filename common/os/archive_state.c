@@ -4,6 +4,8 @@
 
 /* A disk that is being replaced may be unavailable for this long. */
 #define BEHIND_S_MAX 300
+/* An archive that has never worked is probably misconfigured. */
+#define FIRST_WRITE_S_MAX 5
 
 void
 archive_state_read(const char *data_directory, struct archive_state *out)
@@ -13,6 +15,8 @@ archive_state_read(const char *data_directory, struct archive_state *out)
 	out->archived_s = time_note_read(data_directory, ARCHIVED_NAME);
 	out->uploaded_s = time_note_read(data_directory, ARCHIVE_UPLOADED_NAME);
 	out->interval_s = time_note_read(data_directory, ARCHIVE_INTERVAL_NAME);
+	out->awaits_first_write =
+	    time_note_read(data_directory, ARCHIVE_SYNCED_NAME) == 0;
 	out->gap_s = time_note_read(data_directory, ARCHIVE_GAP_NAME);
 	if (out->gap_s <= backup_s)
 		out->gap_s = 0;
@@ -40,6 +44,10 @@ archive_state_awaits_upload(const struct archive_state *state, uint64_t now_ms)
 const char *
 archive_state_trouble(const struct archive_state *state, uint64_t now_ms)
 {
+	if (state->awaits_first_write &&
+	    state->archived_s + FIRST_WRITE_S_MAX < now_ms / 1000)
+		return "never written: see the log for the reason "
+		       "(archive_behind)";
 	if (is_behind(state, state->archived_s, now_ms))
 		return "behind: see the log for the reason (archive_behind)";
 	if (archive_state_awaits_upload(state, now_ms))

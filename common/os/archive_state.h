@@ -10,7 +10,9 @@
 
 /* Notes in the data directory (time_note.h). */
 #define ARCHIVED_NAME "archived" /* up to when the archive has every write */
-#define ARCHIVE_INTERVAL_NAME "archive-interval" /* how often that changes */
+/* A recent value of that, which survives a power loss. */
+#define ARCHIVE_SYNCED_NAME "archived-synced"
+#define ARCHIVE_INTERVAL_NAME "archive-interval" /* how often they change */
 /* Up to when the bucket has every write; `kvctl backup follow` writes it. */
 #define ARCHIVE_UPLOADED_NAME "uploaded"
 /* Its value until the first upload, which raises the alert. */
@@ -23,6 +25,7 @@ struct archive_state {
 	uint64_t archived_s; /* since 1970 */
 	uint64_t uploaded_s; /* 0: the archive is not uploaded */
 	uint64_t interval_s;
+	bool awaits_first_write; /* since `archived_s` */
 	/*
 	 * Since when a backup is missing: those that were made before cannot be
 	 * restored to a later moment. 0: none is missing.

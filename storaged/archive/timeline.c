@@ -33,7 +33,6 @@
  * The note of the data directory that is synced before the timeline's note
  * `archived` gets more than NOTE_LAG_S_MAX ahead of it.
  */
-#define SYNCED_NAME "archived-synced"
 #define NOTE_LAG_S_MAX 60
 
 /* Of the note in the journal's folder: FORMAT.md. */
@@ -334,7 +333,7 @@ find_old_gap(const struct timeline *timeline, struct error *err)
 static bool
 is_later(const char *path, const char *data_directory)
 {
-	uint64_t known_s = time_note_read(data_directory, SYNCED_NAME);
+	uint64_t known_s = time_note_read(data_directory, ARCHIVE_SYNCED_NAME);
 	struct archive_state state;
 
 	archive_state_read(data_directory, &state);
@@ -430,12 +429,13 @@ sync_notes(const struct timeline *timeline, uint64_t time_s, struct error *err)
 {
 	const struct timeline_options *options = &timeline->options;
 
-	if (time_s < time_note_read(options->data_directory, SYNCED_NAME) &&
+	if (time_s <
+		time_note_read(options->data_directory, ARCHIVE_SYNCED_NAME) &&
 	    time_note_write_synced(options->fs, timeline->path, ARCHIVED_NAME,
 		time_s, err) != STATUS_OK)
 		return err->code;
-	return time_note_write_synced(
-	    options->fs, options->data_directory, SYNCED_NAME, time_s, err);
+	return time_note_write_synced(options->fs, options->data_directory,
+	    ARCHIVE_SYNCED_NAME, time_s, err);
 }
 
 enum status

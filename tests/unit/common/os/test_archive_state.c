@@ -30,6 +30,9 @@ an_archive_that_is_minutes_old_is_trouble(void)
 	scratch_init(&scratch);
 	CU_ASSERT_FALSE(is_well(&scratch));
 	note(&scratch, ARCHIVED_NAME, NOW_S - 10);
+	/* The archiver has started, and has never succeeded. */
+	CU_ASSERT_FALSE(is_well(&scratch));
+	note(&scratch, ARCHIVE_SYNCED_NAME, NOW_S - 10);
 	CU_ASSERT_TRUE(is_well(&scratch));
 	note(&scratch, ARCHIVED_NAME, NOW_S - 301);
 	CU_ASSERT_FALSE(is_well(&scratch));
