@@ -616,7 +616,8 @@ bootstrap_trouble(
 		buffer_printf(out, "has not answered");
 	else if (version_is_too_old(state->hello.software))
 		buffer_printf(out, VERSION_TOO_OLD_TEXT, state->hello.software);
-	else if (node_name_equal(state->other_name, bootstrap->replica.name))
+	else if (node_name_equal(state->other_name, bootstrap->replica.name) &&
+	    state->envelope.incarnation != bootstrap->incarnation)
 		buffer_printf(out,
 		    "is named %s, like this node; give one of the two another "
 		    "-node-id",

@@ -311,6 +311,9 @@ nothing_is_decided_while_anything_disagrees(void)
 	hello.echo = 6;
 	hear(&stage, 0, 22, "", &hello);
 	CU_ASSERT_TRUE(trouble_has(&stage, 0, "like this node"));
+	/* With this node's incarnation: it has dialed itself. */
+	hear(&stage, 0, 76, "", &hello);
+	CU_ASSERT_TRUE(trouble_has(&stage, 0, "is named a; list it"));
 	hear(&stage, 0, 100, "", &good);
 	CU_ASSERT_TRUE(trouble_has(&stage, 0, "has this server's id"));
 	hear(&stage, 0, 22, "some cluster", &good);
