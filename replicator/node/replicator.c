@@ -237,7 +237,7 @@ log_election(struct replicator *replicator)
 	if (!is_failover ||
 	    log_slow_limiter_pass(
 		&replicator->failovers, now_ms, duration_ms, &suppressed))
-		log_event(is_failover ? LOG_WARN : LOG_INFO, "leader_elected",
+		log_event(LOG_INFO, "leader_elected",
 		    "leader=%s term=%" PRIu64 " duration_ms=%" PRIu64
 		    " suppressed=%" PRIu64,
 		    leader != NULL ? leader->name : "?", replicator->term,
