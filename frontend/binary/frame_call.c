@@ -696,6 +696,10 @@ frame_call_run(struct frame_call *call)
 		frame_reply_ping(
 		    call->out, call->request->id, call->request->value);
 		return ANSWER_REPLIED;
+	case FRAME_OPCODE_LOG_DELETION: /* the session has logged it */
+		frame_reply_bytes(call->out, FRAME_OPCODE_LOG_DELETION,
+		    call->request->id, SLICE_EMPTY);
+		return ANSWER_REPLIED;
 	case FRAME_OPCODE_INFO:
 		return frame_info_run(call);
 	case FRAME_OPCODE_GET:

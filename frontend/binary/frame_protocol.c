@@ -245,9 +245,7 @@ run_call(struct session *session, struct frame_call *call)
 	case FRAME_OPCODE_LOG_DELETION:
 		admin_log_prefix_deletion(&session->identity,
 		    frames->request.database, frames->request.start);
-		frame_reply_bytes(call->out, FRAME_OPCODE_LOG_DELETION,
-		    frames->request.id, SLICE_EMPTY);
-		return ANSWER_REPLIED;
+		return frame_call_run(call);
 	default:
 		return frame_call_run(call);
 	}
