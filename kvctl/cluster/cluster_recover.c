@@ -144,8 +144,9 @@ check_voters_are_lost(
 		return STATUS_OK;
 	return error_set(err, STATUS_CONFLICT,
 	    "%zu of the %zu voters accept connections, and a recovery would "
-	    "stop their cluster. To change sites, use kvctl cluster switch. "
-	    "If they have lost their data, stop them, or add --force",
+	    "stop their cluster. To change sites, use kvctl cluster switch "
+	    "on a running member. If they have lost their data, stop them, or "
+	    "add --force",
 	    running, voters);
 }
 

@@ -165,10 +165,10 @@ count_file(void *context, const char *name, struct error *err)
 static json_t *
 describe_files(const char *directory)
 {
-	static const char *const names[] = {STORE_ONLY_SHARD_NAME
-	    "/" STORE_TABLES,
-	    STORE_ONLY_SHARD_NAME "/" STORE_JOURNAL,
-	    STORE_ONLY_SHARD_NAME ".damaged", "log", "archive", STORE_INDEX,
+	static const char *const names[] = {
+	    (STORE_ONLY_SHARD_NAME "/" STORE_TABLES),
+	    (STORE_ONLY_SHARD_NAME "/" STORE_JOURNAL),
+	    (STORE_ONLY_SHARD_NAME ".damaged"), "log", "archive", STORE_INDEX,
 	    STORE_INCOMING, STORE_OUTGOING, STORE_IDENTITY_NAME,
 	    REPLICA_FILE_NAME, STORE_BOOTSTRAP_NAME, STORE_GROWING_NAME,
 	    STORE_REWOUND_NAME, "lost", "diverged", "superseded"};

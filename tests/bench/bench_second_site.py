@@ -5,8 +5,8 @@ their rate of SET, and the leader's memory and log.
     bench_second_site.py BUILD [--rounds N] [--seconds N]
 
 The voters and the client have one half of the processors. The non-voter and the
-link have the other, and its data is in memory, as if on a machine of its own. Each
-run has a new cluster. Needs root.
+link have the other, and its data is in memory, as if on a machine of its own.
+Each run has a new cluster. Needs root.
 """
 
 import argparse
@@ -57,7 +57,7 @@ def add_non_voter(sites: TwoSites, leader: Node, case: str) -> None:
 
 
 def measure(case: str) -> tuple[float, float, float, float]:
-    """Returns the rate, the leader's memory and log in MiB, and the lag in s."""
+    """Returns the rate, the leader's memory and log (MiB), and the lag (s)."""
     with Cleanups() as cleanups:
         os.sched_setaffinity(0, FAR_CPUS)
         sites = TwoSites(cleanups, 3, 1)
@@ -83,7 +83,8 @@ def measure(case: str) -> tuple[float, float, float, float]:
 
 def main() -> None:
     rounds = [[measure(case) for case in CASES] for _ in range(OPTIONS.rounds)]
-    medians = [list(map(statistics.median, zip(*runs))) for runs in zip(*rounds)]
+    medians = [list(map(statistics.median, zip(*runs)))
+               for runs in zip(*rounds)]
     print("non-voter               SET/s  ratio  memory MiB  log MiB  lag s")
     for case, (rate, *rest) in zip(CASES, medians):
         print("%-20s %8.0f %6.2f %11.0f %8.0f %6.1f" % (

@@ -1,12 +1,12 @@
 #!/usr/bin/python3
-"""What a member needs at several sizes of data: disk, memory and page cache, and
-the time to copy it to a new node, to back it up and to restore it.
+"""What a member needs at several sizes of data: disk, memory and page cache,
+and the time to copy it to a new node, to back it up and to restore it.
 
     bench_sizing.py BUILD [--gigabytes N...] [--value-bytes N]
 
-The store grows from one size to the next, by keys in scattered order, with values
-that do not compress. All processes and their page cache share 3 GiB. Needs root,
-and free space of 3.2 times the largest size.
+The store grows from one size to the next, by keys in scattered order, with
+values that do not compress. All processes and their page cache share 3 GiB.
+Needs root, and free space of 3.2 times the largest size.
 """
 
 import argparse
@@ -85,7 +85,8 @@ def grow(node: Node, first: int, end: int, row: Row) -> None:
     peak_bytes = 0
     with ThreadPoolExecutor() as threads:
         for start in range(first, end, 10000):
-            load = threads.submit(send, node, True, start, min(10000, end - start))
+            load = threads.submit(send, node, True, start,
+                                  min(10000, end - start))
             while not wait([load], 1).done:
                 peak_bytes = max(peak_bytes, allocated_bytes(node.data))
             load.result()

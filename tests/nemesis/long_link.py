@@ -3,8 +3,8 @@
 
     long_link.py FD FD
 
-Each line of stdin is "DELAY_MS BYTES_PER_S" for both directions, and is answered
-by "ok". A rate of 0 drops every frame. The link ends with its stdin.
+Each line of stdin is "DELAY_MS BYTES_PER_S" for both directions, and is
+answered by "ok". A rate of 0 drops every frame. The link ends with its stdin.
 """
 
 import collections

@@ -101,8 +101,8 @@ def connect_boxes(test, *names: str) -> list[Box]:
         NamespaceNetwork.run(
             switch, "ip link add port%d type veth peer name eth0 netns %s" % (
                 place, box.first()), "ip link set port%d master hub up" % place)
-        box.run("hostname %s && printf '127.0.0.1 localhost\n%s' >/etc/hosts && "
-                "ip link set eth0 up && ip address add %s/24 dev eth0" % (
+        box.run("hostname %s && printf '127.0.0.1 localhost\n%s' >/etc/hosts "
+                "&& ip link set eth0 up && ip address add %s/24 dev eth0" % (
                     names[place], hosts, NamespaceNetwork.host(place))
                 ).check_returncode()
     return boxes

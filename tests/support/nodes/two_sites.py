@@ -132,7 +132,8 @@ class TwoSites(Cluster):
     def wait_for_members(self, voters, non_voters):
         """Returns when these are the members, and all have caught up."""
         wanted = {self.names[self.nodes.index(node)]: role
-                  for role, nodes in (("voter", voters), ("standby", non_voters))
+                  for role, nodes in (("voter", voters),
+                                      ("standby", non_voters))
                   for node in nodes}
 
         def is_so():

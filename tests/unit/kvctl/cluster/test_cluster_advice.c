@@ -336,8 +336,9 @@ a_node_that_waits_for_others_says_so(void)
 static void
 who_could_join_or_vote_is_named(void)
 {
-	json_t *status = make_status("leader", "a", "a+ b+ d~");
-	json_t *standby = json_array_get(json_object_get(status, "members"), 2);
+	json_t *status = make_status("leader", "a", "a+ d~");
+	json_t *standby = json_array_get(json_object_get(status, "members"), 1);
+	json_t *others = make_members("b+ c+");
 
 	json_object_set_new(standby, "lag_ms", json_integer(5000));
 	json_object_set_new(standby, "match_index", json_integer(700));
@@ -354,9 +355,8 @@ who_could_join_or_vote_is_named(void)
 	    "d\n");
 
 	/* Three voters need no fourth. */
-	json_array_append_new(json_object_get(status, "members"),
-	    json_pack("{s:s,s:b,s:s,s:s}", "name", "c", "up", true, "role",
-		"voter", "version", "1"));
+	json_array_extend(json_object_get(status, "members"), others);
+	json_decref(others);
 	expect(status, "");
 	expect(make_status("leader", "a", "a+ b+ c+ d+ e+ f+"),
 	    "six voters stop if three fail; if they are at two sites, give the "
