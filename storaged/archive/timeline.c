@@ -30,8 +30,8 @@
 #define FOLDER_MODE 0750
 
 /*
- * The note of the data directory that is synced before the timeline's note
- * `archived` gets more than NOTE_LAG_S_MAX ahead of it.
+ * The data directory's ARCHIVE_SYNCED_NAME is synced before the timeline's note
+ * `archived` gets more than this ahead of it.
  */
 #define NOTE_LAG_S_MAX 60
 
