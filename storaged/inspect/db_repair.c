@@ -344,8 +344,16 @@ db_repair_run(struct data_folder *folder,
 	if (status == STATUS_OK && (features & FEATURE_BUCKETS) != 0)
 		status = repair_large_values(&repair, err);
 	if (status == STATUS_OK && out->damage_count > 0) {
+		const bool loses = out->lose_count + out->doubt_count > 0;
+
+		if (loses && folder->files.replicated)
+			repair_say(&repair, DB_REPAIR_DOUBT,
+			    "this member would differ from the others: do not "
+			    "start it on a repaired directory, but replace it "
+			    "with an empty one. If no other node has the data, "
+			    "run kvctl cluster recover after the repair");
 		if (((features | repair.kept.features) & FEATURE_SHARDS) != 0 &&
-		    out->lose_count + out->doubt_count > 0)
+		    loses)
 			status = repair_shard(&repair, err);
 		else if (options->apply)
 			status = apply(&repair, err);

@@ -53,9 +53,7 @@ repair_plan_shard(struct repair *repair)
 	if (repair->folder->files.replicated)
 		repair_say(repair, DB_REPAIR_DOUBT,
 		    "this node is part of a shard, and could pass its losses "
-		    "on in a move: do not start it on this directory, but "
-		    "replace it with an empty one. If no other node has the "
-		    "data, run kvctl cluster recover and kvctl shard rejoin");
+		    "on in a move. After a recovery, run kvctl shard rejoin");
 	else if (repair->doubts_slots)
 		repair_say(repair, DB_REPAIR_DOUBT,
 		    "this store is a shard, and its slot table may be lost or "
