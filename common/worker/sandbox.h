@@ -1,9 +1,9 @@
 /*
  * sandbox - drops all privileges that a worker's role does not need.
  *
- * docs/operate/security.md lists the privileges of each role. If the kernel
- * lacks one of the mechanisms, the worker still serves; the log and `kvctl
- * doctor` report it.
+ * supervisor/README.md lists the privileges of each role. If the kernel lacks
+ * one of the mechanisms, the worker still serves; the log and `kvctl doctor`
+ * report it.
  *
  * Threads  Applies to the calling thread and the threads that it starts. Call
  *          it before starting any.
