@@ -79,6 +79,11 @@ _Static_assert(OPTION_COUNT <= 2 * 64, "two masks hold all options");
 	"local reads this\n"                                                   \
 	"                 node's copy\n"
 
+#define LOCAL_BY_DEFAULT                                                       \
+	"Asks the node on this host, unless --endpoint names another. Only a " \
+	"host without\n"                                                       \
+	"a node uses the configured or default endpoint.\n"
+
 /* Of verbs that take the URL of a Redis (redis_login.h). */
 #define REDIS                                              \
 	(BIT(REDIS_PASSWORD_FILE) | BIT(REDIS_AUTHORITY) | \
@@ -96,7 +101,7 @@ _Static_assert(OPTION_COUNT <= 2 * 64, "two masks hold all options");
 	"                 private key of that certificate\n"
 
 #define MASK 0
-#define VERB(word, second, ...) {{word, second}, __VA_ARGS__},
+#define VERB(word, second, ...) {TASK, {word, second}, __VA_ARGS__},
 static const struct verb verbs[] = {
 #include "kvctl/cli/verbs.def"
 };
@@ -156,6 +161,12 @@ const struct verb *
 verb_at(size_t index)
 {
 	return index < VERBS ? &verbs[index] : NULL;
+}
+
+bool
+verb_begins_task(const struct verb *verb)
+{
+	return verb == verbs || strcmp(verb->task, verb[-1].task) != 0;
 }
 
 bool
@@ -251,37 +262,31 @@ list_verb(FILE *out, const struct verb *verb)
 	    is_long ? "\n                            " : "  ", verb->summary);
 }
 
-/* Lists the verbs of a family with examples, or all for NULL. */
 static void
-list(FILE *out, const char *family)
+list_all(void)
 {
-	const char *before = NULL;
-
-	if (family == NULL)
-		fputs(BEGINNING, out);
-	else
-		fprintf(out, "Usage: kvctl %s VERB [ARGUMENTS] [OPTIONS]\n\n",
-		    family);
+	fputs(BEGINNING, stdout);
 	for (size_t i = 0; i < VERBS; i++) {
-		const char *own =
-		    verbs[i].words[1] != NULL ? verbs[i].words[0] : NULL;
-
-		if (family != NULL && !is_of(&verbs[i], family))
-			continue;
-		/* Families stand apart. */
-		if (family == NULL && i > 0 && own != before &&
-		    (own == NULL || before == NULL || strcmp(own, before) != 0))
-			fputc('\n', out);
-		before = own;
-		list_verb(out, &verbs[i]);
-		if (family != NULL)
-			fprintf(out, "  %-*s    %s\n", USAGE_COLUMNS, "",
-			    verbs[i].example);
+		if (verb_begins_task(&verbs[i]))
+			printf("%s%s:\n", i > 0 ? "\n" : "", verbs[i].task);
+		list_verb(stdout, &verbs[i]);
 	}
-	fprintf(out,
-	    "\n"
-	    "Help for one verb: kvctl %s%sVERB --help\n",
-	    family != NULL ? family : "", family != NULL ? " " : "");
+	printf("\nHelp for one verb: kvctl VERB --help\n");
+}
+
+/* Lists the verbs of a family, with examples. */
+static void
+list_family(FILE *out, const char *family)
+{
+	fprintf(out, "Usage: kvctl %s VERB [ARGUMENTS] [OPTIONS]\n\n", family);
+	for (size_t i = 0; i < VERBS; i++) {
+		if (!is_of(&verbs[i], family))
+			continue;
+		list_verb(out, &verbs[i]);
+		fprintf(
+		    out, "  %-*s    %s\n", USAGE_COLUMNS, "", verbs[i].example);
+	}
+	fprintf(out, "\nHelp for one verb: kvctl %s VERB --help\n", family);
 }
 
 /* Names the options that the verb has from all, which fill no screen so. */
@@ -481,7 +486,7 @@ verb_unknown(const char *const *words, size_t count)
 			: has_family ? "\n\n"
 				     : "; kvctl help lists all verbs\n");
 	if (has_family && meant[0] == '\0')
-		list(stderr, words[0]);
+		list_family(stderr, words[0]);
 	return EXIT_MISUSED;
 }
 
@@ -504,7 +509,7 @@ verb_help(const char *const *words, size_t count)
 	const struct verb *verb = verb_find(words, count);
 
 	if (count == 0) {
-		list(stdout, NULL);
+		list_all();
 		printf("\nCommon options:\n");
 		fputs(verb_common_options, stdout);
 		printf("\nExit codes:\n%s", verb_exit_codes);
@@ -516,7 +521,7 @@ verb_help(const char *const *words, size_t count)
 		    verb->example);
 		print_common_options(verb);
 	} else if (count == 1 && is_family(words[0])) {
-		list(stdout, words[0]);
+		list_family(stdout, words[0]);
 	} else {
 		return verb_unknown(words, count);
 	}

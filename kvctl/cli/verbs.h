@@ -11,6 +11,7 @@
 #include "kvctl/cli/kvctl.h"
 
 struct verb {
+	const char *task; /* the heading above it */
 	const char *words[2]; /* the second one may be NULL */
 	enum exit_code (*run)(const struct kvctl *kvctl);
 	size_t words_min; /* behind the verb */
@@ -31,6 +32,9 @@ const struct verb *verb_find(const char *const *words, size_t count);
 
 /* The verbs in the order of the help; NULL behind the last. */
 const struct verb *verb_at(size_t index);
+
+/* Returns true if the verb is the first under its heading. */
+bool verb_begins_task(const struct verb *verb);
 
 /* Includes the options that all verbs have. */
 bool verb_has_option(const struct verb *verb, enum option option);

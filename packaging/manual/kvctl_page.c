@@ -6,8 +6,19 @@
 #include "packaging/manual/roff.h"
 
 static void
+write_heading(const char *task)
+{
+	printf(".SH ");
+	while (*task != '\0')
+		putchar(toupper((unsigned char)*task++));
+	putchar('\n');
+}
+
+static void
 write_verb(const struct verb *verb)
 {
+	if (verb_begins_task(verb))
+		write_heading(verb->task);
 	printf(".SS kvctl ");
 	roff_text(verb->usage);
 	putchar('\n');
@@ -33,7 +44,6 @@ main(void)
 		  "Verbs that administer a node\n"
 		  "work on the local node, and must be run as the node's user "
 		  "or as root.\n");
-	printf(".SH VERBS\n");
 	for (size_t i = 0; (verb = verb_at(i)) != NULL; i++)
 		write_verb(verb);
 	printf(".SH OPTIONS\n");

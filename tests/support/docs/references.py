@@ -200,21 +200,33 @@ def fence(text: str) -> str:
     return "```\n%s\n```" % text.strip("\n")
 
 
+def read_tasks(overview: str) -> dict[str, list[str]]:
+    """Returns the verbs under each heading of `kvctl help`, in its order."""
+    verb = re.compile(r"^  (%s)\s" % "|".join(list_verbs()), re.M)
+    return {task: verb.findall(lines) for task, lines in re.findall(
+        r"^(\w.*):\n((?:  .*\n)+)", overview, re.M)}
+
+
+def format_verb(verb: str) -> str:
+    usage, summary, details = run(
+        "bin/kvctl", "help", *verb.split()).split("\n\n", 2)
+    return "\n\n".join(["### kvctl " + verb, escape(summary),
+                        fence(usage + "\n\n" + details)])
+
+
 def generate_kvctl() -> str:
-    options, exit_codes = run("bin/kvctl", "help").split(
-        "\nCommon options:\n")[1].split("\nExit codes:\n")
+    overview, options, exit_codes = re.split(
+        r"\n(?:Common options|Exit codes):\n", run("bin/kvctl", "help"))
     index, sections = [], []
-    for verb in sorted(list_verbs()):
-        usage, summary, details = run(
-            "bin/kvctl", "help", *verb.split()).split("\n\n", 2)
-        index.append(["[%s](#kvctl-%s)" % (code(verb), verb.replace(" ", "-")),
-                      escape(summary)])
-        sections += ["### kvctl " + verb, escape(summary),
-                     fence(usage + "\n\n" + details)]
+    for task, verbs in read_tasks(overview).items():
+        index.append([task, ", ".join(
+            "[%s](#kvctl-%s)" % (code(verb), verb.replace(" ", "-"))
+            for verb in verbs)])
+        sections += ["## " + task, *map(format_verb, verbs)]
     return format_page("kvctl/cli/verbs_*.def", "kvctl reference", [
-        KVCTL_INTRODUCTION, format_table(["verb", "purpose"], index),
+        KVCTL_INTRODUCTION, format_table(["task", "verbs"], index),
         "## Common options", fence(options), "## Exit codes", fence(exit_codes),
-        "## Verbs", *sections])
+        *sections])
 
 
 def format_label(name: str, values: list[str]) -> str:

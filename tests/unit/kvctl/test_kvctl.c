@@ -478,6 +478,22 @@ each_help_fits_a_terminal(void)
 	with_fixture(run_help);
 }
 
+static void
+run_headings(struct fixture *fixture)
+{
+	RUN("--help");
+	CU_ASSERT_PTR_NOT_NULL(strstr(fixture->out,
+	    "kvctl scan\n\nRead and write data:\n  put KEY [VALUE] "));
+	CU_ASSERT_PTR_NOT_NULL(
+	    strstr(fixture->out, "\n\nInspect a node:\n  status "));
+}
+
+static void
+help_lists_the_verbs_by_task(void)
+{
+	with_fixture(run_headings);
+}
+
 /* A supervisor that answers one request, with this line. */
 struct supervisor {
 	int fd;
@@ -723,6 +739,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(what_is_no_verb_is_answered_by_one),
 	    SUITE_CASE(too_many_words_are_answered_by_the_usage),
 	    SUITE_CASE(each_help_fits_a_terminal),
+	    SUITE_CASE(help_lists_the_verbs_by_task),
 	    SUITE_CASE(questions_to_the_node),
 	    SUITE_CASE(change_that_went_out_is_in_doubt),
 	    SUITE_CASE(the_node_that_is_named_is_meant),
