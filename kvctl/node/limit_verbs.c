@@ -30,7 +30,6 @@ struct limit_change {
 	char key[KEY_BYTES];
 	const struct size_limit *limit; /* NULL: the limit is removed */
 	bool keeps_policy;
-	unsigned inherited_policy; /* from maxmemory; else noeviction */
 };
 
 /* Fails if the node does not have the database. Only shard 1 can say that. */
@@ -94,12 +93,13 @@ write_entries(const struct limit_change *change, struct node_client *node,
 }
 
 /*
- * The entry of a database holds both its size and its policy. Returns CONFLICT
- * after a concurrent change.
+ * The entry of a database holds both its size and its policy. The policy of
+ * maxmemory is not kept, or a quota would evict keys. Returns CONFLICT after a
+ * concurrent change.
  */
 static enum status
-try_resize(
-    struct limit_change *change, struct node_client *node, struct error *err)
+try_resize(const struct limit_change *change, struct node_client *node,
+    struct error *err)
 {
 	const struct frame_request info = {.opcode = FRAME_OPCODE_INFO};
 	/* After this read, a follower's INFO has all earlier changes too. */
@@ -122,10 +122,8 @@ try_resize(
 	if (node_client_call(node, &info, &reply, err) != STATUS_OK)
 		return err->code;
 	size_limits_set_list(&limits, frame_reply_info(&reply, "size_limits"));
-	limit.policy =
-	    limits.limits[size_limits_number(&limits, change->database)].policy;
-	if (!limits.has_own[change->database])
-		change->inherited_policy = limit.policy;
+	if (limits.has_own[change->database])
+		limit.policy = limits.limits[change->database].policy;
 	size_limit_format(limit, text);
 	request.value = slice_of_string(text);
 	return node_client_call(node, &request, &reply, err);
@@ -135,7 +133,7 @@ static enum status
 apply_change(struct shard_change *spread, const struct shard_link *link,
     struct error *err)
 {
-	struct limit_change *change = spread->context;
+	const struct limit_change *change = spread->context;
 	enum status status = STATUS_CONFLICT;
 
 	if (change->is_shared || !change->keeps_policy)
@@ -180,22 +178,12 @@ kvctl_limit_set(const struct kvctl *kvctl)
 	struct size_limit limit;
 	struct limit_change change = {
 	    .limit = &limit, .keeps_policy = policy == NULL};
-	struct slice inherited;
-	enum exit_code code;
 	struct error err;
 
 	if (config_parse_size_limit(kvctl->words[1], policy, &limit, &err) !=
 	    STATUS_OK)
 		return kvctl_say(EXIT_MISUSED, "%s", err.text);
-	code = run_change(kvctl, &change);
-	inherited = eviction_policy_name(change.inherited_policy);
-	if (code == EXIT_DONE && limit.bytes > 0 &&
-	    eviction_of_policy(change.inherited_policy) != EVICT_NOTHING)
-		kvctl_note("database %u keeps the policy of " MAXMEMORY_NAME
-			   ", %.*s; for a quota, add noeviction",
-		    change.database, (int)inherited.size,
-		    (const char *)inherited.data);
-	return code;
+	return run_change(kvctl, &change);
 }
 
 enum exit_code
