@@ -464,6 +464,16 @@ find_free_bytes(struct write_quota *quota, const struct demand *demand)
 	    published->bytes + find_flight(quota, demand->number).bytes);
 }
 
+/* A cache would evict all its keys for one of this size. */
+static bool
+exceeds_cache(const struct write_quota *quota, const struct demand *demand,
+    uint64_t bytes)
+{
+	return bytes > find_published(quota, demand->number)->limit_bytes &&
+	    quota->front->usage.page->databases[demand->database].eviction !=
+	    EVICT_NOTHING;
+}
+
 /*
  * A held script has to run again, and would find the room taken by then. So one
  * commit at a time does not wait for the writes of other clients.
@@ -477,6 +487,16 @@ has_turn(struct write_quota *quota, const struct quota_request *request,
 		    !find_flight(quota, number).has_script;
 	return !quota->writes[number].has_queue &&
 	    has_room(quota, number, room_bytes);
+}
+
+static enum admission
+admit_if_fits(struct write_quota *quota, const struct quota_request *request,
+    const struct demand *demand)
+{
+	return is_too_large(request, demand, find_free_bytes(quota, demand)) ||
+		exceeds_cache(quota, demand, demand->effect.key_bytes)
+	    ? refuse(quota, request, demand)
+	    : WRITE_ADMITTED;
 }
 
 static enum admission
@@ -496,15 +516,14 @@ admit_to_open(struct write_quota *quota, const struct quota_request *request,
 		return WRITE_ADMITTED;
 	/* An MSET that seems too large may only replace existing values. */
 	if (is_coarse(request, demand, room_bytes) ||
+	    exceeds_cache(quota, demand, demand->effect.largest_bytes) ||
 	    is_too_large(request, demand, find_free_bytes(quota, demand)))
 		estimate_demand(quota, request, demand, true);
 	/* The client's own writes may still create the source. */
 	if (demand->effect.has_open_source &&
 	    request->origin == ORIGIN_PIPELINE)
 		return WRITE_HELD;
-	return is_too_large(request, demand, find_free_bytes(quota, demand))
-	    ? refuse(quota, request, demand)
-	    : WRITE_ADMITTED;
+	return admit_if_fits(quota, request, demand);
 }
 
 /* Returns the room of a draining write: in the allowance, or in the reserve. */
@@ -617,9 +636,7 @@ admit_evaluated(struct write_quota *quota, const struct quota_request *request,
 	/* The quota can open at any time, also while the credit is checked. */
 	if (!is_open(quota, demand->number))
 		return hold_or_refuse(quota, request, demand);
-	return is_too_large(request, demand, find_free_bytes(quota, demand))
-	    ? refuse(quota, request, demand)
-	    : WRITE_ADMITTED;
+	return admit_if_fits(quota, request, demand);
 }
 
 enum admission
@@ -636,7 +653,8 @@ write_quota_admit_evaluated(struct write_quota *quota,
 	if (request.demand_count == 0)
 		return WRITE_ADMITTED;
 	/* The largest command decides how far the request may pass a limit. */
-	if (is_coarse(&request, demand, 0))
+	if (is_coarse(&request, demand, 0) ||
+	    exceeds_cache(quota, demand, demand->effect.largest_bytes))
 		estimate_demand(quota, &request, demand, true);
 	demand->effect.bytes =
 	    u64_excess(write->change.grown_bytes, write->change.freed_bytes);

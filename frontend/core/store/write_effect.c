@@ -127,6 +127,7 @@ set_size(struct estimate *estimate, unsigned database, struct key_state *state,
 	if (!is_limited(estimate, database))
 		return;
 	estimate->net_bytes += added;
+	effect->key_bytes = u64_max(effect->key_bytes, bytes);
 	if (added > (int64_t)effect->largest_bytes)
 		effect->largest_bytes = (uint64_t)added;
 }

@@ -36,6 +36,7 @@ struct effect_query {
 struct write_effect {
 	uint64_t bytes; /* the most that the request adds */
 	uint64_t largest_bytes; /* that one command adds */
+	uint64_t key_bytes; /* of the largest key that it writes, afterwards */
 	uint64_t delivered_bytes; /* of `bytes`: pending entries of groups */
 	bool has_open_source; /* it copies a key that may change before */
 	bool has_rename;
