@@ -154,6 +154,9 @@ find_shape(const struct measure *sum, bool publishes)
 		(written == KEY_SET && sum->added_count == 1) ||
 		(written == KEY_EXPIRING_STRING && publishes)))
 		return SHAPE_RECORD;
+	if (sum->key_count == 1 && written == KEY_SORTED_SET &&
+	    sum->added_count == 1)
+		return SHAPE_MEMBER;
 	return sum->grown_kinds == (KEY_HASH | KEY_SORTED_SET) ? SHAPE_CLAIM
 							       : SHAPE_OTHER;
 }

@@ -54,7 +54,7 @@ script_change_find(struct slice notes, struct script_change *out)
 	uint64_t numbers[CHANGE_FIELDS];
 
 	if (!find_note(notes, SCRIPT_CHANGE, numbers, CHANGE_FIELDS) ||
-	    numbers[0] >= SYSTEM_DATABASE || numbers[1] > SHAPE_RECORD)
+	    numbers[0] >= SYSTEM_DATABASE || numbers[1] > SHAPE_MEMBER)
 		return false;
 	*out = (struct script_change){.database = (unsigned)numbers[0],
 	    .shape = (enum change_shape)numbers[1],

@@ -29,6 +29,7 @@ enum change_shape {
 	 * with a deadline, or a published result with a deadline.
 	 */
 	SHAPE_RECORD,
+	SHAPE_MEMBER, /* one sorted set gains one member */
 };
 
 /*

@@ -1,5 +1,7 @@
 #include "frontend/core/session/drain_credit.h"
 
+#include <string.h>
+
 #include "common/base/arithmetic.h"
 #include "common/engine/command/growth.h"
 #include "common/os/clock.h"
@@ -16,6 +18,9 @@
 #define JOB_GROWTH_BYTES 128u
 
 #define RECORD_BYTES_MAX 4096u
+
+/* Sidekiq adds this member to the JSON of a job when it fails. */
+#define RETRY_MARK "\"retry_count\":"
 
 static bool
 is_mutation_of(const struct command *command, enum value_type type)
@@ -40,7 +45,6 @@ drain_credit_is_possible(struct batch_cursor commands, uint64_t taken_bytes)
 	uint64_t now_ms = clock_wall_ms(&clock_system);
 	bool is_small = commands.end - commands.next <= 2 * RECORD_BYTES_MAX;
 	bool has_sorted_set = false;
-	bool has_hash = false;
 	bool has_other = false;
 	struct group_change delivery;
 	struct command command;
@@ -53,11 +57,9 @@ drain_credit_is_possible(struct batch_cursor commands, uint64_t taken_bytes)
 		    !queue_probe_open_delivery(&command, &delivery))
 			return true;
 		has_sorted_set |= is_mutation_of(&command, VALUE_SORTED_SET);
-		has_hash |= is_mutation_of(&command, VALUE_HASH);
 		has_other |= !may_be_in_record(&command);
 	}
-	return taken_bytes > 0 ||
-	    (!has_other && (is_small || (has_hash && has_sorted_set)));
+	return taken_bytes > 0 || (!has_other && (is_small || has_sorted_set));
 }
 
 bool
@@ -128,6 +130,10 @@ pay_for_shape(
 	case SHAPE_RECORD:
 		return change->grown_bytes <= RECORD_BYTES_MAX &&
 		    pop_ledger_spend(ledger, change->database, record_bytes);
+	case SHAPE_MEMBER:
+		/* A job can run for longer than the ledger keeps its pop. */
+		return memmem(write->request.data, write->request.size,
+			   RETRY_MARK, strlen(RETRY_MARK)) != NULL;
 	case SHAPE_OTHER:
 		break;
 	}

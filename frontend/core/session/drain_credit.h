@@ -7,6 +7,7 @@
  *
  *   push    Sidekiq takes a due job in a script, and then pushes it.
  *   claim   Celery pops a job, and then stores it as unacknowledged.
+ *   retry   Sidekiq pops a job, and stores it in a sorted set if it fails.
  *   record  RQ and Celery do not start or continue without small writes.
  *
  * The caller bounds what these writes add together: by the allowance of a
@@ -43,8 +44,9 @@ drain_credit_is_possible(struct batch_cursor commands, uint64_t taken_bytes);
 bool drain_credit_covers(const struct drain_write *write);
 
 /*
- * Pays for a push, a claim or a record. Returns false if the write is none of
- * them, or no credit is left. `stores_all`: overwriting costs space too.
+ * Pays for a push, a claim, a retry or a record. Returns false if the write is
+ * none of them, or no credit is left. `stores_all`: overwriting costs space
+ * too.
  */
 bool drain_credit_pay(struct pop_ledger *ledger,
     const struct drain_write *write, bool stores_all);
