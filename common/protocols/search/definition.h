@@ -33,6 +33,7 @@ extern const char *const vector_type_names[];
 extern const char *const vector_metric_names[];
 extern const char *const language_names[]; /* the default is first */
 
+#define INDEX_SKIPS_SCAN (1U << 5) /* SKIPINITIALSCAN, in `options` */
 #define LANGUAGE_CHINESE 1U /* in language_names; it has no stems */
 
 enum field_type {
@@ -122,7 +123,6 @@ struct index_definition {
 	size_t field_count;
 	/* If set, definition_find_field() raises it past each field found. */
 	unsigned *field_end;
-	/* Only FT.INFO uses these. */
 	unsigned options; /* a bit for each of index_option_names */
 	double score;
 };

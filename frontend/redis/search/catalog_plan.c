@@ -117,6 +117,32 @@ extend_definition(
 	return plan->verdict == PLAN_ACCEPTED;
 }
 
+/*
+ * An index is derived from the store, and so cannot leave out older keys. A
+ * client that asks for that would find them, and FT.DROPINDEX DD delete them.
+ */
+static bool
+check_nothing_is_skipped(struct catalog_plan *plan)
+{
+	struct index_definition definition;
+	enum status status = definition_decode(plan->index.value,
+	    &plan->catalog.memory, &definition, &plan->error);
+	bool has_key = false;
+
+	if (status == STATUS_OK && (definition.options & INDEX_SKIPS_SCAN) == 0)
+		return true;
+	for (size_t i = 0;
+	     status == STATUS_OK && !has_key && i < definition.prefix_count;
+	     i++)
+		status = search_catalog_has_key(&plan->catalog,
+		    definition.prefixes[i], &has_key, &plan->error);
+	return check_status(plan, status) &&
+	    check_that(plan, !has_key,
+		"ERR SKIPINITIALSCAN is not supported while keys with the "
+		"index's prefixes exist; omit it to index them too, or use "
+		"another prefix");
+}
+
 /* The command fails if the entry has been written since it was read. */
 static void
 add_command(struct catalog_plan *plan, enum command_op op,
@@ -145,7 +171,7 @@ plan_create(struct catalog_plan *plan, const struct catalog_change *change)
 		"Index already exists") ||
 	    !extend_definition(plan, change) ||
 	    !check_rights(plan, plan->index.value, KEY_READ) ||
-	    !check_room(plan, CATALOG_INDEX))
+	    !check_nothing_is_skipped(plan) || !check_room(plan, CATALOG_INDEX))
 		return;
 	add_command(plan, COMMAND_CHECK, &alias);
 	add_command(plan, COMMAND_PUT, &plan->index);

@@ -91,31 +91,29 @@ visit_entry(void *context, const struct tcp_entry *entry)
 			key.name, entry->key, entry->value, entry->sequence});
 }
 
+/* Scans the keys that begin with `range.start`, until *is_done is set. */
 static enum status
-scan_prefix(struct search_catalog *catalog, struct slice prefix,
-    struct listing *listing, struct error *err)
+scan_prefix(struct search_catalog *catalog, struct tcp_range range,
+    void (*visit)(void *context, const struct tcp_entry *entry), void *context,
+    const bool *is_done, struct error *err)
 {
 	const struct tcp_store store = tcp_reader_store(catalog->reader);
 	struct view_reader *view = catalog->reader->view;
 	struct table_misses *misses = view_reader_misses(view);
-	struct tcp_range range = {.database = SYSTEM_DATABASE,
-	    .start = prefix,
-	    .keys_only = listing->keys_only,
-	    .steps_max = VIEW_SCAN_STEPS_DEFAULT,
-	    .entries_max = VIEW_SCAN_STEPS_DEFAULT,
-	    .bytes_max = PAGE_BYTES_MAX};
 	enum status status = STATUS_OK;
 	struct buffer end = {0};
 	bool is_end = false;
 
-	buffer_append_prefix_end(&end, prefix);
+	buffer_append_prefix_end(&end, range.start);
 	range.end = buffer_slice(&end);
+	range.steps_max = VIEW_SCAN_STEPS_DEFAULT;
+	range.bytes_max = PAGE_BYTES_MAX;
 	if (!catalog->never_blocks)
 		(void)view_reader_defer(view, NULL);
-	while (status == STATUS_OK && !is_end) {
+	while (status == STATUS_OK && !is_end && !*is_done) {
 		struct buffer resume = {0};
 
-		status = store.scan(store.context, &range, visit_entry, listing,
+		status = store.scan(store.context, &range, visit, context,
 		    &resume, &is_end, err);
 		range.start =
 		    arena_dup(&catalog->memory, buffer_slice(&resume));
@@ -130,6 +128,38 @@ scan_prefix(struct search_catalog *catalog, struct slice prefix,
 	return status;
 }
 
+static enum status
+scan_entries(struct search_catalog *catalog, struct slice prefix,
+    struct listing *listing, struct error *err)
+{
+	const struct tcp_range range = {.database = SYSTEM_DATABASE,
+	    .start = prefix,
+	    .keys_only = listing->keys_only,
+	    .entries_max = VIEW_SCAN_STEPS_DEFAULT};
+	const bool is_done = false;
+
+	return scan_prefix(catalog, range, visit_entry, listing, &is_done, err);
+}
+
+static void
+note_key(void *has_key, const struct tcp_entry *entry)
+{
+	*(bool *)has_key = true;
+}
+
+enum status
+search_catalog_has_key(struct search_catalog *catalog, struct slice prefix,
+    bool *out, struct error *err)
+{
+	const struct tcp_range range = {.database = catalog->database,
+	    .start = prefix,
+	    .keys_only = true,
+	    .entries_max = 1};
+
+	*out = false;
+	return scan_prefix(catalog, range, note_key, out, out, err);
+}
+
 enum status
 search_catalog_list(struct search_catalog *catalog, enum catalog_kind kind,
     search_catalog_visit_fn *visit, void *context, struct error *err)
@@ -137,7 +167,7 @@ search_catalog_list(struct search_catalog *catalog, enum catalog_kind kind,
 	struct listing listing = {
 	    .kind = kind, .visit = visit, .context = context};
 
-	return scan_prefix(
+	return scan_entries(
 	    catalog, make_key(catalog, kind, SLICE_EMPTY), &listing, err);
 }
 
@@ -162,7 +192,7 @@ search_catalog_check_room(struct search_catalog *catalog,
 	if (now.sequence >= last->sequence &&
 	    last->count + (now.sequence - last->sequence) < SEARCH_INDEXES_MAX)
 		return STATUS_OK;
-	if (scan_prefix(catalog, slice_of_string(INDEX_KEY_PREFIX), &listing,
+	if (scan_entries(catalog, slice_of_string(INDEX_KEY_PREFIX), &listing,
 		err) != STATUS_OK)
 		return err->code;
 	*last = now;

@@ -58,6 +58,10 @@ enum status search_catalog_list(struct search_catalog *catalog,
     enum catalog_kind kind, search_catalog_visit_fn *visit, void *context,
     struct error *err) MUST_CHECK;
 
+/* Sets *out to true if a key of the database, of any type, has the prefix. */
+enum status search_catalog_has_key(struct search_catalog *catalog,
+    struct slice prefix, bool *out, struct error *err) MUST_CHECK;
+
 /* INVALID if all databases together have SEARCH_INDEXES_MAX of this kind. */
 enum status search_catalog_check_room(struct search_catalog *catalog,
     enum catalog_kind kind, struct catalog_count *last,

@@ -1,6 +1,7 @@
 #include "kvctl/migrate/indexes/index_copy.h"
 
 #include "common/base/text.h"
+#include "common/base/word.h"
 #include "common/codec/decimal.h"
 #include "common/engine/command/catalog_flush.h"
 #include "kvctl/migrate/indexes/index_info.h"
@@ -147,6 +148,33 @@ compare_definitions(struct copy *copy, size_t *done, struct error *err)
 	    "an index of that name exists with another definition");
 }
 
+/*
+ * Omits SKIPINITIALSCAN. The copy's keys precede its index, so a node would
+ * refuse that option, and Redis would index none of them.
+ */
+static enum status
+run_create(struct copy *copy, struct error *err)
+{
+	const struct index_command *create = copy->wanted.commands;
+	struct slice *words =
+	    arena_new(&copy->memory, create->count * sizeof(*words));
+	struct index_command command = {words, 0};
+	struct index_definition definition;
+	struct buffer stored = {0};
+	bool skips = extend_definition(create, &stored, &copy->memory,
+			 &definition, err) == STATUS_OK &&
+	    (definition.options & INDEX_SKIPS_SCAN) != 0;
+
+	buffer_deinit(&stored);
+	for (size_t i = 0; i < create->count; i++)
+		if (skips && i > 1 &&
+		    slice_is_word(create->words[i], "SKIPINITIALSCAN"))
+			skips = false;
+		else
+			words[command.count++] = create->words[i];
+	return run_command(copy->client, &command, err);
+}
+
 /* Sets *done to the number of the script's commands that need not run. */
 static enum status
 create_index(struct copy *copy, size_t *done, struct error *err)
@@ -154,7 +182,7 @@ create_index(struct copy *copy, size_t *done, struct error *err)
 	const struct index_script *wanted = &copy->wanted;
 
 	*done = 1;
-	if (run_command(copy->client, wanted->commands, err) == STATUS_OK)
+	if (run_create(copy, err) == STATUS_OK)
 		return STATUS_OK;
 	if (find_existing(copy->client, wanted->name, &copy->memory,
 		&copy->found, err) != STATUS_OK)
@@ -169,9 +197,11 @@ create_index(struct copy *copy, size_t *done, struct error *err)
 	if (err->code != STATUS_CONFLICT ||
 	    copy->conflict != INDEX_CONFLICT_REPLACES)
 		return err->code;
-	*done = 0;
+	*done = 1;
 	redis_client_send_on(copy->client, wanted->name, "FT.DROPINDEX @");
-	return redis_server_expect(copy->client, 1, err);
+	return redis_server_expect(copy->client, 1, err) == STATUS_OK
+	    ? run_create(copy, err)
+	    : err->code;
 }
 
 static enum status
