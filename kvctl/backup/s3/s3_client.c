@@ -15,7 +15,6 @@
 #include "kvctl/backup/s3/s3_provider.h"
 #include "kvctl/backup/s3/s3_request.h"
 #include "kvctl/backup/s3/s3_stored.h"
-#include "kvctl/backup/s3/s3_text.h"
 #include "kvctl/backup/s3/s3_xml.h"
 
 #define PAGE_BYTES_MAX ((size_t)16 << 20)
@@ -28,7 +27,6 @@ struct s3_client {
 	struct s3_encryption *encryption;
 	char url[PATH_BYTES_MAX - S3_KEY_BYTES_MAX];
 	bool is_directory; /* of the channel, it uses only the observer */
-	char ca_file[PATH_BYTES_MAX];
 };
 
 bool
@@ -48,12 +46,11 @@ s3_client_open(const char *url, uint64_t timeout_ms, struct s3_client **out,
 	if (s3_settings_read(url, &settings, err) != STATUS_OK)
 		return err->code;
 	client = mem_new(sizeof(*client));
-	s3_expand_path(s3_trimmed_variable("AWS_CA_BUNDLE"), client->ca_file);
 	client->channel = (struct s3_channel){.settings = settings,
 	    .provider = s3_provider_create(&settings),
-	    .link = {
-		.ca_file = client->ca_file[0] != '\0' ? client->ca_file : NULL,
-		.timeout_ms = timeout_ms}};
+	    .link.timeout_ms = timeout_ms};
+	if (settings.ca_file[0] != '\0')
+		client->channel.link.ca_file = client->channel.settings.ca_file;
 	snprintf(client->url, sizeof(client->url), S3_SCHEME "%s/%s",
 	    settings.location.bucket, settings.location.prefix);
 	client->url[strlen(client->url) - 1] = '\0';

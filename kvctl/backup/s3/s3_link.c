@@ -118,7 +118,9 @@ s3_link_connect(
 	/* Callers would take this code for a missing object. */
 	if (err->code == STATUS_NOT_FOUND) {
 		err->code = STATUS_INVALID;
-		error_wrap(err, "set AWS_CA_BUNDLE to a readable PEM file");
+		error_wrap(err,
+		    "set AWS_CA_BUNDLE to a readable PEM file, or correct the "
+		    "profile's ca_bundle");
 	}
 	return err->code;
 }

@@ -87,6 +87,7 @@ read_location(const char *url, struct s3_settings *out, struct error *err)
 	    out->instance == S3_INSTANCE_GOOGLE || out->sse.is_google;
 	const char *region =
 	    s3_either_variable("AWS_REGION", "AWS_DEFAULT_REGION");
+	struct slice ca_file = s3_trimmed_variable("AWS_CA_BUNDLE");
 	char of_profile[S3_REGION_BYTES_MAX + 1];
 	struct s3_endpoint endpoint;
 	struct s3_profile profile;
@@ -97,6 +98,9 @@ read_location(const char *url, struct s3_settings *out, struct error *err)
 	    S3_SERVICE_S3, is_google ? NULL : &profile, &endpoint, err);
 	text_copy(of_profile, sizeof(of_profile),
 	    s3_profile_value(&profile, "region"));
+	if (ca_file.size == 0 && !is_google)
+		ca_file = s3_profile_value(&profile, "ca_bundle");
+	s3_expand_path(ca_file, out->ca_file);
 	s3_profile_deinit(&profile);
 	if (status != STATUS_OK)
 		return status;

@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 
+#include "common/os/path.h"
 #include "kvctl/backup/s3/s3_location.h"
 
 /* The cloud whose metadata service the operator has allowed. */
@@ -31,6 +32,7 @@ struct s3_settings {
 	struct s3_location location;
 	enum s3_instance instance;
 	struct s3_sse sse;
+	char ca_file[PATH_BYTES_MAX]; /* "": the system's CA certificates */
 	unsigned attempts_max;
 	bool is_patient; /* an outage is retried beyond `attempts_max` */
 };
