@@ -16,15 +16,38 @@
 #include "kvctl/backup/restore/place_local.h"
 #include "kvctl/backup/restore/prune_spare.h"
 #include "kvctl/backup/restore/survey_read.h"
+#include "kvctl/backup/restore/survey_sets.h"
 #include "kvctl/backup/s3/s3_client.h"
 #include "storaged/archive/archive_folder.h"
 #include "storaged/backup/backup_check.h"
 
+/* Without one shard's backup, those of the other shards restore nothing. */
+static enum status
+spare_sets(const struct kvctl *kvctl, const struct place *place,
+    struct prune_verdict *verdicts, struct error *err)
+{
+	bool *is_member = mem_new_array(place->backup_count, sizeof(bool));
+	enum status status =
+	    survey_sets_find_members(place, kvctl->timeout_ms, is_member, err);
+	size_t count = 0;
+
+	for (size_t i = 0; i < place->backup_count; i++) {
+		count += is_member[i] && !verdicts[i].is_kept;
+		verdicts[i].is_kept |= is_member[i];
+	}
+	mem_free(is_member);
+	if (count > 0)
+		kvctl_note("keeping %zu more, because backups of all shards "
+			   "need them; kvctl shard backup --keep prunes those",
+		    count);
+	return status;
+}
+
 /* Sets *out to a verdict for each backup of the place, also after a failure. */
 static enum status
-decide(struct survey *survey, const struct place *place,
-    const struct backup_retention *retention, struct prune_verdict **out,
-    struct error *err)
+decide(const struct kvctl *kvctl, struct survey *survey,
+    const struct place *place, const struct backup_retention *retention,
+    struct prune_verdict **out, struct error *err)
 {
 	struct buffer notes = {0};
 	enum status status;
@@ -34,6 +57,8 @@ decide(struct survey *survey, const struct place *place,
 	    prune_spare_decide(survey, place, retention, *out, &notes, err);
 	kvctl_say_notes(buffer_slice(&notes));
 	buffer_deinit(&notes);
+	if (status == STATUS_OK)
+		status = spare_sets(kvctl, place, *out, err);
 	/* The archive may show that another history needs a backup. */
 	for (size_t i = 0; status == STATUS_OK && i < place->backup_count; i++)
 		if (!(*out)[i].is_kept && place->bucket != NULL &&
@@ -132,7 +157,8 @@ prune_verb_bucket(const struct kvctl *kvctl, struct survey *survey,
 	    .backups =
 		mem_new_array(place->backup_count, sizeof(struct backup))};
 	struct prune_verdict *verdicts;
-	enum status status = decide(survey, place, retention, &verdicts, err);
+	enum status status =
+	    decide(kvctl, survey, place, retention, &verdicts, err);
 	size_t count = status == STATUS_OK ? place->backup_count : 0;
 
 	for (size_t i = 0; i < count; i++)
@@ -245,7 +271,8 @@ prune_directory(const struct kvctl *kvctl, struct survey *survey,
 {
 	const struct place *place = survey->places[0];
 	struct prune_verdict *verdicts;
-	enum status status = decide(survey, place, retention, &verdicts, err);
+	enum status status =
+	    decide(kvctl, survey, place, retention, &verdicts, err);
 
 	if (status == STATUS_OK)
 		status = check_newest(place, verdicts, err);

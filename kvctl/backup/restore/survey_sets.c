@@ -1,24 +1,29 @@
 #include "kvctl/backup/restore/survey_sets.h"
 
+#include <errno.h>
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/array.h"
 #include "kvctl/backup/bucket/bucket_layout.h"
+#include "kvctl/backup/s3/s3_client.h"
 #include "kvctl/cli/field.h"
 #include "kvctl/backup/backup_sets.h"
 
-/* Writes the path by which a set's record names the backup. */
+/* Writes the path by which a record names the backup; `url` is its place's. */
 static void
-locate_backup(const struct survey_backup *backup, char out[PATH_BYTES_MAX])
+locate_backup(const struct survey_backup *backup, const char *url,
+    char out[PATH_BYTES_MAX])
 {
 	char key[S3_KEY_BYTES_MAX];
 
 	if (backup->place->bucket != NULL)
 		bucket_key(key, backup->entry.store_id, BUCKET_BACKUPS,
 		    backup->entry.name);
-	path_join(out, backup->place->url,
-	    backup->place->bucket != NULL ? key : backup->entry.name);
+	path_join(
+	    out, url, backup->place->bucket != NULL ? key : backup->entry.name);
 }
 
 static const struct survey_backup *
@@ -32,7 +37,7 @@ find_backup(const struct survey *survey, const char *wanted)
 		     k++) {
 			char path[PATH_BYTES_MAX];
 
-			locate_backup(&place->backups[k], path);
+			locate_backup(&place->backups[k], place->url, path);
 			if (strcmp(path, wanted) == 0)
 				return &place->backups[k];
 		}
@@ -70,6 +75,13 @@ is_download(const struct survey *survey, const char *url)
 	return false;
 }
 
+static bool
+is_unreadable(enum status status)
+{
+	return status == STATUS_CORRUPT || status == STATUS_VERSION ||
+	    status == STATUS_NOT_FOUND;
+}
+
 enum status
 survey_sets_add(struct survey *survey, const char *url, uint64_t timeout_ms,
     struct error *err)
@@ -88,8 +100,7 @@ survey_sets_add(struct survey *survey, const char *url, uint64_t timeout_ms,
 		if (status == STATUS_OK)
 			fill_set(survey, set.record, &set);
 		/* One unreadable record does not hide the other sets. */
-		if (status == STATUS_CORRUPT || status == STATUS_VERSION ||
-		    status == STATUS_NOT_FOUND) {
+		if (is_unreadable(status)) {
 			(void)error_copy(&set.problem, err);
 			status = STATUS_OK;
 		}
@@ -119,4 +130,60 @@ survey_sets_check(const struct survey *survey, const struct survey_set *set,
 			error_wrap(loss, "shard %u", set->shards[i].number);
 	}
 	return STATUS_OK;
+}
+
+static void
+mark_members(const struct place *place, unsigned number, const json_t *record,
+    bool *is_member)
+{
+	const json_t *shards = json_object_get(record, "shards");
+	char folder[PATH_BYTES_MAX];
+
+	snprintf(folder, sizeof(folder), SHARD_DIRECTORY_PREFIX "%u", number);
+	for (size_t i = 0; i < place->backup_count; i++) {
+		char path[PATH_BYTES_MAX];
+
+		locate_backup(&place->backups[i], folder, path);
+		for (size_t k = 0; k < json_array_size(shards); k++)
+			is_member[i] |=
+			    field_is(json_array_get(shards, k), "backup", path);
+	}
+}
+
+enum status
+survey_sets_find_members(const struct place *place, uint64_t timeout_ms,
+    bool *is_member, struct error *err)
+{
+	struct backup_sets sets;
+	char root[PATH_MAX];
+	enum status status;
+	size_t root_size;
+	unsigned number;
+
+	if (s3_is_url(place->url))
+		snprintf(root, sizeof(root), "%s", place->url);
+	else if (realpath(place->url, root) == NULL)
+		return error_set_errno(
+		    err, errno, "resolve %.150s", place->url);
+	number = survey_url_shard(root, &root_size);
+	if (number == 0 || strchr(root + root_size + 1, '/') != NULL)
+		return STATUS_OK;
+	root[root_size] = '\0';
+	status = backup_sets_open(root, timeout_ms, &sets, err);
+	/* A shard's own credentials may be limited to its prefix. */
+	if (status == STATUS_INVALID)
+		status = STATUS_OK;
+	for (size_t i = 0; status == STATUS_OK && i < sets.list.count; i++) {
+		json_t *record;
+
+		status = backup_sets_read(
+		    &sets, sets.list.backups[i].name, &record, err);
+		if (status == STATUS_OK)
+			mark_members(place, number, record, is_member);
+		else if (is_unreadable(status))
+			status = STATUS_OK;
+		json_decref(record);
+	}
+	backup_sets_close(&sets);
+	return status;
 }

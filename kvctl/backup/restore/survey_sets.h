@@ -13,4 +13,11 @@ enum status
 survey_sets_check(const struct survey *survey, const struct survey_set *set,
     struct error *loss, struct error *err) MUST_CHECK;
 
+/*
+ * If the place is a folder shard-N, sets the flag of each of its backups that a
+ * set beside that folder names.
+ */
+enum status survey_sets_find_members(const struct place *place,
+    uint64_t timeout_ms, bool *is_member, struct error *err) MUST_CHECK;
+
 #endif
