@@ -21,6 +21,7 @@
 #include "supervisor/resources/data_directory.h"
 
 #define CHOICE_BYTES 16
+#define NS_PER_MS 1000000
 
 static const char *const source_words[] = {"rdb", "aof"};
 
@@ -243,19 +244,36 @@ may_follow_export(const char *store, const struct source *source)
 		source->created_ns + NS_PER_SECOND > mark_ns);
 }
 
-/* Returns true if an older RDB file has replaced the last save: a restore. */
+/* A copy of the whole volume can give the last save a new time too. */
+static bool
+is_put_back(const struct volume *volume, const struct save_state *last)
+{
+	uint64_t birth_ns = volume->record->birth_ns;
+
+	return volume->sources[SOURCE_RDB].modified_ns / NS_PER_MS >
+	    (int64_t)last->file_ms &&
+	    birth_ns != 0 &&
+	    birth_ns == store_record_find_birth_ns(volume->store);
+}
+
+/*
+ * Returns true if the last save was replaced by an older RDB file, or by a copy
+ * of itself: a restore.
+ */
 static bool
 is_restored(const struct volume *volume)
 {
 	const struct source *rdb = &volume->sources[SOURCE_RDB];
 	const struct config *config = &volume->translation->config;
+	uint64_t created_s = (uint64_t)(rdb->created_ns / NS_PER_SECOND);
+	struct save_state last = save_state_read(volume->store, volume->store);
 
 	/* The variable may make the saver write another file. */
 	return config->values[CONFIG_RDB_FILE].origin == CONFIG_FROM_DEFAULT &&
 	    rdb->stamp != volume->record->sources[SOURCE_RDB].stamp &&
 	    rdb->created_ns > 0 &&
-	    (uint64_t)(rdb->created_ns / NS_PER_SECOND) <
-	    save_state_read(volume->store, volume->store).created_s;
+	    (created_s < last.created_s ||
+		(created_s == last.created_s && is_put_back(volume, &last)));
 }
 
 /* Returns true if the source may have writes that the store lacks. */
