@@ -18,6 +18,7 @@ void
 store_record_deinit(struct store_record *record)
 {
 	buffer_deinit(&record->users);
+	buffer_deinit(&record->denials);
 }
 
 /* Consumes `prefix` and 16 hexadecimal digits. */
@@ -40,6 +41,7 @@ parse_number(struct slice *text, const char *prefix, uint64_t *out)
 static bool
 parse_record(struct slice text, struct store_record *out)
 {
+	struct slice denials;
 	struct slice users;
 
 	if (!parse_number(&text, HEADER "store ", &out->store))
@@ -57,8 +59,12 @@ parse_record(struct slice text, struct store_record *out)
 	buffer_append_slice(&out->users, users);
 	/* Release 0.5.0 does not write these lines. */
 	if (!parse_number(&text, "birth ", &out->birth_ns) ||
-	    !parse_number(&text, "\nsaved ", &out->saved_users))
+	    !parse_number(&text, "\nsaved ", &out->saved_users) ||
+	    !text_take(&text, "\n"))
 		out->birth_ns = out->saved_users = 0;
+	out->has_events = text_take(&text, "events\n");
+	if (text_take(&text, "denials ") && text_cut(&text, '\n', &denials))
+		buffer_append_slice(&out->denials, denials);
 	return true;
 }
 
@@ -122,6 +128,13 @@ store_record_encode(const struct store_record *record, struct buffer *out)
 		buffer_printf(out,
 		    "birth %016" PRIx64 "\nsaved %016" PRIx64 "\n",
 		    record->birth_ns, record->saved_users);
+	if (record->has_events)
+		buffer_printf(out, "events\n");
+	if (buffer_size(&record->denials) > 0) {
+		buffer_printf(out, "denials ");
+		buffer_append_slice(out, buffer_slice(&record->denials));
+		buffer_append_byte(out, '\n');
+	}
 }
 
 uint64_t

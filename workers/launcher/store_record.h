@@ -22,6 +22,9 @@ struct store_record {
 	uint64_t rules; /* a checksum of their rules; 0: not applied */
 	uint64_t birth_ns; /* store_record_find_birth_ns() of the original */
 	uint64_t saved_users; /* the ACL file's stamp at ACL SAVE; or 0 */
+	bool has_events; /* an option has set notify-keyspace-events */
+	/* The rules added to an undeclared "default", each before a space. */
+	struct buffer denials;
 };
 
 void store_record_deinit(struct store_record *record);

@@ -3,7 +3,8 @@
  * store: the users, the password of "default", and the keyspace events.
  *
  * They are written before the node serves clients, so a changed password takes
- * effect at once, and the old one is never accepted again.
+ * effect at once, and the old one is never accepted again. The store's record
+ * tells a later start which events and denials to remove with their option.
  */
 #ifndef WORKERS_LAUNCHER_STORED_SETTINGS_H
 #define WORKERS_LAUNCHER_STORED_SETTINGS_H
