@@ -236,6 +236,15 @@ take_as_aof(const struct import_options *options)
 	    : kvctl_refuse(&err);
 }
 
+/* EXIT_UNREACHABLE would claim that nothing has changed. */
+static enum exit_code
+report_partial_write(const struct import_counts *counts, enum exit_code code)
+{
+	return kvctl_say(code == EXIT_UNREACHABLE ? EXIT_OUTCOME_UNKNOWN : code,
+	    "at least %" PRIu64 " entries were written before the error",
+	    counts->written);
+}
+
 /*
  * Writes the entries of the file, and reports the result. `scan` has made the
  * file, or is NULL.
@@ -272,6 +281,8 @@ write_file(struct import_options options, struct import_scan *scan,
 		import_contents_print_losses(options.contents, stderr);
 	if (counts->is_read)
 		print_summary(&options, counts);
+	else if (!options.is_dry_run && counts->written > 0)
+		code = report_partial_write(counts, code);
 	if (code == EXIT_DONE && options.is_dry_run)
 		code = options.contents->has_commands && options.input != NULL
 		    ? take_as_aof(&options)
