@@ -281,4 +281,5 @@ limit_print_databases(const json_t *databases)
 	printf("\n%-8s %12s %10s %10s %8s %12s  %s\n", "DATABASE", "KEYS",
 	    "SIZE", "LIMIT", "HITS", "EVICTED", "POLICY");
 	json_array_foreach(databases, i, database) print_database(database);
+	printf("Without a limit, KEYS and SIZE are those of the last scan.\n");
 }
