@@ -148,19 +148,24 @@ find_start(const struct http_groups_page *page, const struct group_record *any,
 	*start = query->is_reverse || key.size > 0 ? list->end : list->from;
 	if (query->has_position)
 		*start = u64_min(list->from + query->position, list->end);
-	if (!bytes_take(&key, 1, &head) || head.data[0] == CURSOR_AT_END)
+	if (query->has_id) {
+		first.id = query->id;
+	} else if (!bytes_take(&key, 1, &head) ||
+	    head.data[0] == CURSOR_AT_END) {
 		return STATUS_OK;
-	if (head.data[0] != any->kind || key.size > GROUP_NAME_BYTES_MAX ||
-	    (has_ids && key.size != STREAM_ID_BYTES))
+	} else if (head.data[0] != any->kind ||
+	    key.size > GROUP_NAME_BYTES_MAX ||
+	    (has_ids && key.size != STREAM_ID_BYTES)) {
 		return error_set(err, STATUS_INVALID,
 		    "the cursor is not one of this list; start again without "
 		    "it");
-	if (has_ids)
+	} else if (has_ids) {
 		first.id = stream_id_load(key.data);
-	else if (any->kind == RECORD_GROUP)
+	} else if (any->kind == RECORD_GROUP) {
 		first.group = key;
-	else
+	} else {
 		first.consumer = key;
+	}
 	if (stream_groups_from(page->stream, &first, &rest, err) != STATUS_OK)
 		return err->code;
 	*start = rest.from;

@@ -90,7 +90,7 @@ function pendingActions({route: {db, key}, report}, group, item) {
 function pendingPager(view, group) {
 	const {route: {db, key}, signal} = view;
 	const pager = new Pager({route: "pending", query: {db, key, group}, signal,
-		emptyText: "No entry is pending.",
+		emptyText: "No entry is pending.", hasIds: true,
 		describe: ({items}) => table(
 			["ID", "Consumer", "Delivered", "Deliveries", ""],
 			items.map((item) => [
