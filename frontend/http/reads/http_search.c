@@ -62,12 +62,13 @@ http_search_create(const struct http_page_query *query)
 	struct http_search *search = mem_new(sizeof(*search));
 
 	search->query = query;
-	if (query->route == HTTP_PAGE_SIZES) {
-		buffer_append_slice(&search->prefix, query->prefix);
+	if (query->route == HTTP_PAGE_SIZES)
 		search->sizes = http_sizes_create(query->prefix.size);
-	} else {
+	else
 		append_literal_start(&search->prefix, query->match);
-	}
+	/* A pattern may narrow the range of the prefix, but not leave it. */
+	if (!slice_starts_with(buffer_slice(&search->prefix), query->prefix))
+		buffer_replace(&search->prefix, query->prefix);
 	buffer_append_slice(&search->start, buffer_slice(&search->prefix));
 	buffer_append_prefix_end(&search->end, buffer_slice(&search->prefix));
 	if (slice_compare(query->cursor, buffer_slice(&search->start)) > 0)

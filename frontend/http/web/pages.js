@@ -146,18 +146,20 @@ function patternOf(search, prefix) {
 }
 
 /**
- * Lists the keys that match, and for each response the number of keys that
- * have been examined so far.
+ * Lists the keys with the prefix that match, and for each response the number
+ * of keys that have been examined so far.
  * @param {number} db
- * @param {Bytes} match
+ * @param {Bytes} search
+ * @param {Bytes} prefix
  * @param {AbortSignal} signal
  * @returns {AsyncGenerator<Listed | number, void>}
  */
-async function* matchKeys(db, match, signal) {
+async function* matchKeys(db, search, prefix, signal) {
+	const match = patternOf(search, prefix);
 	let examined = 0;
 	for (let cursor = ""; cursor !== null;) {
-		const json =
-			await get("search", {db, match, cursor, local: true}, signal);
+		const json = await get("search",
+			{db, match, prefix, cursor, local: true}, signal);
 		yield examined += json.examined;
 		for (const entry of json.keys)
 			yield {name: bytesOf(entry, "key"), type: entry.type,
@@ -177,15 +179,14 @@ async function* matchKeys(db, match, signal) {
  */
 export async function* searchKeys(db, search, prefix, signal) {
 	let hasMatch = false;
-	for await (const found of
-		matchKeys(db, patternOf(search, prefix), signal)) {
+	for await (const found of matchKeys(db, search, prefix, signal)) {
 		hasMatch = hasMatch || typeof found !== "number";
 		yield found;
 	}
 	const text = search.replace(/\\[^]|\[/g,
 		(part) => part === "[" ? "\\[" : part);
 	if (!hasMatch && text !== search && !/[*?]/.test(search))
-		yield* matchKeys(db, patternOf(text, prefix), signal);
+		yield* matchKeys(db, text, prefix, signal);
 }
 
 /** @type {(all: Sized[]) => Sized[]} */
