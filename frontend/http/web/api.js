@@ -56,14 +56,17 @@ async function errorOf(response) {
  * @param {RequestInit} options
  */
 async function request(path, options) {
-	const headers = {...credentials, ...options.headers,
+	const sent = credentials;
+	const headers = {...sent, ...options.headers,
 		Accept: "application/json; login=form; redirect=none; touch=none"};
 	const response = await fetch(path, {...options, headers}).catch(() => {
 		throw new ApiError(0, "The node did not respond.");
 	});
 	if (response.ok)
 		return response;
-	denials.dispatchEvent(new Event(String(response.status)));
+	// A denial that was sent before the latest login says nothing about it.
+	if (sent === credentials)
+		denials.dispatchEvent(new Event(String(response.status)));
 	throw await errorOf(response);
 }
 
@@ -84,24 +87,37 @@ async function requestWrite(path, options) {
 	}
 }
 
+/**
+ * For reads of which only the newest counts. Each call of the result aborts the
+ * signal that it returned before.
+ * @param {AbortSignal} [parent] aborts all of them
+ */
+export function newestOnly(parent) {
+	let requests = new AbortController();
+	parent?.addEventListener("abort", () => requests.abort());
+	return () => {
+		requests.abort();
+		if (!parent?.aborted)
+			requests = new AbortController();
+		return requests.signal;
+	};
+}
+
 export function logOut() {
 	credentials = {};
 }
 
 /**
- * Throws if the node does not accept the secret.
+ * Throws, and changes nothing, if the node does not accept the secret.
  * @param {string} name empty if the secret is a token
  * @param {string} secret
+ * @param {AbortSignal} signal
  */
-export async function logIn(name, secret) {
-	credentials = {Authorization: name === "" ? "Bearer " + fromText(secret)
+export async function logIn(name, secret, signal) {
+	const headers = {Authorization: name === "" ? "Bearer " + fromText(secret)
 		: "Basic " + btoa(fromText(name + ":" + secret))};
-	try {
-		await request("shards", {});
-	} catch (error) {
-		logOut();
-		throw error;
-	}
+	await request("shards", {headers, signal});
+	credentials = headers;
 }
 
 /**

@@ -74,7 +74,7 @@ export function duration(seconds) {
 		return Number((seconds * 1e3).toPrecision(2)) + " ms";
 	for (const [size, unit] of units) {
 		if (seconds >= size)
-			return Math.floor(seconds / size) + " " + unit;
+			return count(seconds / size) + " " + unit;
 	}
 	return Number(seconds.toPrecision(2)) + " s";
 }

@@ -1,7 +1,7 @@
 // The console's entry point: the login, and the view that the URL selects.
 
 import {activityView} from "./activity.js";
-import {denials, logIn, logOut} from "./api.js";
+import {denials, logIn, logOut, newestOnly} from "./api.js";
 import {fromUrl} from "./bytes.js";
 import {changesView} from "./changes.js";
 import {at, make} from "./common.js";
@@ -33,9 +33,9 @@ const inputAt = (id) => /** @type {HTMLInputElement} */ (at(id));
 const focus = (selector) => /** @type {HTMLElement | null} */ (
 	document.querySelector(selector))?.focus();
 
-/** The requests of the view, and of its open key. */
-let viewRequests = new AbortController();
-let keyRequests = new AbortController();
+const nextView = newestOnly();
+const nextKey = newestOnly();
+const nextLogin = newestOnly();
 /** The route of the view that is shown, without its key. */
 let shownHref = "";
 let isLoggedIn = false;
@@ -57,8 +57,8 @@ function currentRoute() {
 }
 
 function closeView() {
-	viewRequests.abort();
-	keyRequests.abort();
+	nextView();
+	nextKey();
 	shownHref = "";
 	at("view").replaceChildren();
 }
@@ -67,19 +67,16 @@ function closeView() {
 function openView(route) {
 	const focused = document.activeElement?.getAttribute("name");
 	closeView();
-	viewRequests = new AbortController();
-	at("view").append(...OPENERS[route.view](
-		{...route, hasGroups: false}, viewRequests.signal));
+	at("view").append(
+		...OPENERS[route.view]({...route, hasGroups: false}, nextView()));
 	if (focused)
 		document.getElementsByName(focused)[0]?.focus();
 }
 
 /** @param {Route} route */
 function openKey(route) {
-	keyRequests.abort();
-	keyRequests = new AbortController();
 	document.querySelector(".value")?.replaceChildren(
-		...keyView(route, keyRequests.signal));
+		...keyView(route, nextKey()));
 	markOpenKey({...route, hasGroups: false});
 	focus(".value h2");
 }
@@ -135,12 +132,14 @@ function askForLogin() {
 async function submitLogin(event) {
 	const name = inputAt("name").value;
 	const secret = inputAt("secret").value;
+	const signal = nextLogin();
 	event.preventDefault();
 	at("login-error").replaceChildren();
 	try {
-		await logIn(name, secret);
+		await logIn(name, secret, signal);
 	} catch (error) {
-		at("login-error").replaceChildren(errorMessage(error));
+		if (!signal.aborted)
+			at("login-error").replaceChildren(errorMessage(error));
 		return;
 	}
 	isLoggedIn = true;

@@ -4,8 +4,8 @@ import {fromText} from "./bytes.js";
 import {bytes, make, table} from "./common.js";
 import {addElement, isConflict, removeElement, replaceElement}
 	from "./edits.js";
-import {Confirmation, button, errorMessage, input, openDialog, showShort,
-	timeLeft} from "./forms.js";
+import {Confirmation, button, input, openAfter, showShort, timeLeft}
+	from "./forms.js";
 import {Pager} from "./pager.js";
 import {rowOf, wholeElement} from "./pages.js";
 import {EDIT_BYTES_MAX, FORMS, deleteRow, editRow, viewRow}
@@ -65,10 +65,8 @@ function rowActions(view, type, element) {
 	const {route: {db, key}, signal} = view;
 	const load = () => wholeElement({db, key}, type, element, signal);
 	/** @type {(text: string, open: typeof openEditor) => HTMLElement} */
-	const action = (text, open) => button(text, () => load().then(
-		(shown) => open(view, type, shown),
-		(error) => openDialog({title: text, content: [errorMessage(error)]})),
-	"link");
+	const action = (text, open) => button(text, () => openAfter(text, load(),
+		signal, (shown) => open(view, type, shown)), "link");
 	const canEdit = type !== "stream" && (element.bytes ?? 0) <= EDIT_BYTES_MAX;
 	// A ref or an ID identifies an element without the rest of its content.
 	const remove = type === "list" || type === "stream"

@@ -36,9 +36,13 @@ export const number = (value) => value.toLocaleString("en");
 export const plural = (count, noun) => number(count) + " " +
 	(count === 1 ? noun : noun.replace(/ry$/, "rie") + "s");
 
+/** @type {(deadlineMs: number | undefined) => boolean} */
+export const hasPassed = (deadlineMs) =>
+	deadlineMs !== undefined && deadlineMs <= Date.now();
+
 /** @type {(deadlineMs: number) => string} */
-export const timeLeft = (deadlineMs) =>
-	duration(Math.max(0, deadlineMs - Date.now()) / 1000);
+export const timeLeft = (deadlineMs) => hasPassed(deadlineMs) ? "expired"
+	: duration(Math.ceil((deadlineMs - Date.now()) / 1000));
 
 /**
  * @param {Route} route
@@ -316,14 +320,18 @@ const openLateOutcome = (title, state) => openDialog({title, content: [
 		"cancelled."), state]});
 
 /**
- * Opens a modal form. It closes when `submit` succeeds. Otherwise it shows the
- * error, and keeps the input. If it is closed earlier, another dialog shows the
- * outcome. Without an action, it only shows its content.
+ * Opens a modal form. It closes when `submit` succeeds, and then calls `done`,
+ * unless the user has gone elsewhere. Otherwise it shows the error, and keeps
+ * the input. If it is closed earlier, another dialog shows the outcome. Without
+ * an action, it only shows its content.
  * @param {{title: string, content: (Node | string)[], action?: string,
- *     isDestructive?: boolean, submit?: () => Promise<unknown>}} options
+ *     isDestructive?: boolean, submit?: () => Promise<unknown>,
+ *     done?: () => void}} options
  * @returns {HTMLDialogElement}
  */
-export function openDialog({title, content, action, isDestructive, submit}) {
+export function openDialog(
+	{title, content, action, isDestructive, submit, done}) {
+	const {hash} = location;
 	const dialog = document.createElement("dialog");
 	const confirm =
 		make("button", isDestructive ? "danger" : "primary", action ?? "");
@@ -355,11 +363,14 @@ export function openDialog({title, content, action, isDestructive, submit}) {
 		}
 		confirm.toggleAttribute("disabled", false);
 		waiting?.remove();
+		const isApplied = !problem.hasChildNodes();
 		if (!dialog.open)
-			openLateOutcome(title, problem.hasChildNodes() ? problem
-				: make("p", "", "The write was applied."));
-		else if (!problem.hasChildNodes())
+			openLateOutcome(title,
+				isApplied ? make("p", "", "The write was applied.") : problem);
+		else if (isApplied)
 			dialog.close();
+		if (isApplied && location.hash === hash)
+			done?.();
 	});
 	dialog.setAttribute("aria-label", title);
 	dialog.addEventListener("close", () => {
@@ -372,6 +383,22 @@ export function openDialog({title, content, action, isDestructive, submit}) {
 	document.body.append(dialog);
 	dialog.showModal();
 	return dialog;
+}
+
+/**
+ * Opens a dialog that needs a reply, or shows why there is none. It does
+ * neither if the user has left the view or opened another dialog meanwhile.
+ * @template T
+ * @param {string} title of the error
+ * @param {Promise<T>} reply
+ * @param {AbortSignal} signal
+ * @param {(result: T) => unknown} open
+ */
+export async function openAfter(title, reply, signal, open) {
+	const show = await reply.then((result) => () => open(result),
+		(error) => () => openDialog({title, content: [errorMessage(error)]}));
+	if (!signal.aborted && document.querySelector("dialog[open]") === null)
+		show();
 }
 
 /**

@@ -3,8 +3,8 @@
 import {countPrefix, deletePrefix, listKeys} from "./api.js";
 import {fromText, toRuns} from "./bytes.js";
 import {duration, make} from "./common.js";
-import {breadcrumbs, button, errorMessage, hrefOf, input, link, listingError,
-	navigate, number, openDialog, plural, prefixForm, showLong, showShort,
+import {breadcrumbs, button, hrefOf, input, link, listingError, navigate,
+	number, openAfter, openDialog, plural, prefixForm, showLong, showShort,
 	statusLine} from "./forms.js";
 import {searchKeys} from "./pages.js";
 import {typeName} from "./values.js";
@@ -23,32 +23,22 @@ const countKeys = (count) => plural(count, "key");
 
 /**
  * @param {Route} route
- * @param {HTMLElement} status
+ * @param {number} count
  */
-async function confirmDeletion(route, status) {
+function confirmDeletion(route, count) {
 	const {db, prefix} = route;
-	status.replaceChildren(make("p", "note", "Counting the keys…"));
-	try {
-		const count = await countPrefix(db, prefix);
-		// The user may have gone to another prefix meanwhile.
-		if (!status.isConnected)
-			return;
-		status.replaceChildren();
-		openDialog({title: `Delete ${countKeys(count)}?`,
-			content: [make("p", "", `This deletes all keys of database ${db} ` +
-				"that begin with ",
-					make("code", "", showLong(prefix, 256, false)),
-			isOneOfSeveralShards() ? ", on this shard only" : "",
-			". It cannot be undone.")],
-			action: "Delete " + countKeys(count), isDestructive: true,
-			submit: async () => {
-				await deletePrefix(db, prefix);
-				navigate({...route, key: ""});
-			}});
-	} catch (error) {
-		status.replaceChildren(errorMessage(error));
-	}
+	openDialog({title: `Delete ${countKeys(count)}?`,
+		content: [make("p", "", `This deletes all keys of database ${db} ` +
+			"that begin with ", make("code", "", showLong(prefix, 256, false)),
+		isOneOfSeveralShards() ? ", on this shard only" : "",
+		". It cannot be undone.")],
+		action: "Delete " + countKeys(count), isDestructive: true,
+		submit: () => deletePrefix(db, prefix),
+		done: () => navigate({...route, key: ""})});
 }
+
+/** @type {(type: string, time?: string) => string} */
+const tagOf = (type, time) => (time ? time + " · " : "") + typeName(type);
 
 /**
  * @param {Route} route
@@ -59,9 +49,8 @@ function describeKey(route, {name, type, ttl}) {
 	if (type === "prefix")
 		return make("li", "", link({...route, prefix: name, key: ""},
 			showShort(rest), make("span", "tag", "›")));
-	const element = link({...route, key: name}, showShort(rest), make("span",
-		"tag", (ttl === undefined ? "" : duration(ttl) + " · ") +
-		typeName(type)));
+	const element = link({...route, key: name}, showShort(rest),
+		make("span", "tag", tagOf(type, ttl === undefined ? "" : duration(ttl))));
 	element.ariaCurrent = String(name === route.key);
 	return make("li", "", element);
 }
@@ -74,6 +63,16 @@ export function markOpenKey(route) {
 	for (const element of document.querySelectorAll(".keys a"))
 		element.ariaCurrent =
 			String(element.getAttribute("href") === hrefOf(route));
+}
+
+/**
+ * Updates the row of the open key, so that it agrees with the key's view.
+ * @param {string} type
+ * @param {string} [time] until the key expires
+ */
+export function tagOpenKey(type, time) {
+	document.querySelector(".keys [aria-current=true] .tag")
+		?.replaceChildren(tagOf(type, time));
 }
 
 /**
@@ -171,6 +170,12 @@ export function keyList(route, signal) {
 		? searchKeys(db, search, prefix, signal)
 		: listKeys(db, prefix, !route.flat, signal));
 	const forms = [prefixForm(route, "List"), searchForm(route)];
+	async function countForDeletion() {
+		deletion.replaceChildren(make("p", "note", "Counting the keys…"));
+		await openAfter("Delete prefix", countPrefix(db, prefix), signal,
+			(count) => confirmDeletion(route, count));
+		deletion.replaceChildren();
+	}
 	// "Delete prefix" would seem to delete only the matches.
 	if (search)
 		return [...forms, breadcrumbs(route),
@@ -178,8 +183,7 @@ export function keyList(route, signal) {
 			make("div", "scroll", list)];
 	return [...forms,
 		make("div", "row", make("label", "check", groups, "Group by colon"),
-			prefix === "" ? "" : button("Delete prefix",
-				() => confirmDeletion(route, deletion)),
+			prefix === "" ? "" : button("Delete prefix", countForDeletion),
 			button("New key", () => openNewKey(route))),
 		deletion, breadcrumbs(route), make("div", "scroll", list, loader)];
 }

@@ -1,13 +1,14 @@
 // Shows one key: its summary, the actions on all of it, and its value.
 
-import {ApiError, get, read, write} from "./api.js";
+import {ApiError, get, newestOnly, read, write} from "./api.js";
 import {bytes, make, renew} from "./common.js";
 import {isConflict} from "./edits.js";
 import {elementView} from "./element_view.js";
-import {Confirmation, button, errorMessage, link, navigate, number, openDialog,
-	plural, showLong, showShort, showValue, statusLine, timeLeft}
-	from "./forms.js";
+import {Confirmation, button, errorMessage, hasPassed, link, navigate, number,
+	openDialog, plural, redraw, showLong, showShort, showValue, statusLine,
+	timeLeft} from "./forms.js";
 import {groupList, groupView} from "./group_view.js";
+import {tagOpenKey} from "./key_list.js";
 import {EDIT_BYTES_MAX, FORMS, editRow, ttlField} from "./row_dialogs.js";
 import {DOCUMENT, changeValue, changeTtl, deleteKey, parseEntry, typeName}
 	from "./values.js";
@@ -28,6 +29,8 @@ import {DOCUMENT, changeValue, changeTtl, deleteKey, parseEntry, typeName}
  *     action?: HTMLElement}} Content the part that depends on the type
  */
 
+const COUNTDOWN_MS = 1000;
+
 /**
  * Shows a string or a document.
  * @param {View} view
@@ -37,8 +40,9 @@ import {DOCUMENT, changeValue, changeTtl, deleteKey, parseEntry, typeName}
 function wholeView({route: {db, key}, signal, reload}, type) {
 	const body = make("div");
 	const action = make("div");
+	const nextLoad = newestOnly(signal);
 	async function load() {
-		const entry = parseEntry(await read(db, key, signal), Date.now());
+		const entry = parseEntry(await read(db, key, nextLoad()), Date.now());
 		if (entry?.type !== type)
 			return reload();
 		const [row] = entry.rows;
@@ -77,19 +81,21 @@ function streamTabs(route, head) {
 }
 
 /** @type {(head: Json) => string} */
-const summarize = (head) => [typeName(head.type),
-	...head.type === "string" || head.type === DOCUMENT ? []
-		: [plural(head.count, FORMS[head.type].noun)],
-	bytes(head.bytes),
-	head.deadlineMs ? "expires in " + timeLeft(head.deadlineMs) : "no expiry",
+const summarize = ({type, count, bytes: size, deadlineMs}) => [typeName(type),
+	...type === "string" || type === DOCUMENT ? []
+		: [plural(count, FORMS[type].noun)],
+	bytes(size),
+	deadlineMs === undefined ? "no expiry"
+		: (hasPassed(deadlineMs) ? "" : "expires in ") + timeLeft(deadlineMs),
 ].join(" · ");
 
 /**
  * Reads a key's type, size and entity tag. Returns null if it does not exist.
- * @param {View} view
+ * @param {Route} route
+ * @param {AbortSignal} signal
  * @returns {Promise<Json | null>}
  */
-async function readHead({route: {db, key}, signal}) {
+async function readHead({db, key}, signal) {
 	try {
 		return await get("elements", {db, key, limit: 1, cut: 1}, signal);
 	} catch (error) {
@@ -100,8 +106,8 @@ async function readHead({route: {db, key}, signal}) {
 }
 
 /** @type {(json: Json) => Json} */
-const withDeadline = (json) =>
-	({...json, deadlineMs: json.ttl && Date.now() + json.ttl * 1000});
+const withDeadline = (json) => json.ttl === undefined ? json
+	: {...json, deadlineMs: Date.now() + json.ttl * 1000};
 
 /**
  * A key that has changed since it was shown is deleted after a confirmation.
@@ -117,7 +123,7 @@ function confirmDeletion(view, shownTag) {
 		} catch (error) {
 			if (!isConflict(error))
 				throw error;
-			const head = await readHead(view);
+			const head = await readHead(route, view.signal);
 			if (head === null)
 				throw new Error("Nothing was deleted: this key no longer " +
 					"exists.");
@@ -126,11 +132,11 @@ function confirmDeletion(view, shownTag) {
 				"since it was shown, so it was not deleted. It is now:\n" +
 				summarize(withDeadline(head)), "Delete anyway");
 		}
-		navigate({...route, key: ""});
 	}
 	openDialog({title: "Delete this key?",
 		content: [make("p", "", showShort(route.key))],
-		action: "Delete", isDestructive: true, submit});
+		action: "Delete", isDestructive: true, submit,
+		done: () => navigate({...route, key: ""})});
 }
 
 /**
@@ -156,17 +162,30 @@ function keyBody(route, signal) {
 	const summary = make("span", "note summary");
 	const tabs = make("div");
 	const result = statusLine();
+	const nextReload = newestOnly(signal);
 	/** @type {View} */
 	const view = {route, signal, reload, report, onHead};
 	/** @type {Json} */
 	let head = {};
 	/** @type {Content} */
 	let content;
+	function showSummary() {
+		summary.textContent = summarize(head);
+		tagOpenKey(head.type, head.deadlineMs && timeLeft(head.deadlineMs));
+	}
+	function countDown() {
+		if (!head.deadlineMs || summary.textContent === summarize(head))
+			return;
+		showSummary();
+		// Another client may have extended the TTL.
+		if (hasPassed(head.deadlineMs))
+			reload();
+	}
 	/** @param {Json} json */
 	function onHead(json) {
 		const isNewType = json.type !== head.type;
 		head = withDeadline(json);
-		summary.textContent = summarize(head);
+		showSummary();
 		renew(tabs, head.type === "stream" ? [streamTabs(route, head)] : []);
 		if (!isNewType)
 			return null;
@@ -183,14 +202,17 @@ function keyBody(route, signal) {
 			make("div", "row", reason, button("Reload", reload)));
 	}
 	async function reload() {
+		const newest = nextReload();
 		try {
-			const json = await readHead(view);
-			if (json === null)
-				showNoValue(make("p", "note", "This key does not exist."));
-			else
+			const json = await readHead(route, newest);
+			if (json !== null)
 				await (onHead(json) ?? content.load());
+			else
+				showNoValue(make("p", "note", hasPassed(head.deadlineMs)
+					? "This key has expired." : "This key does not exist."));
 		} catch (error) {
-			showNoValue(errorMessage(error));
+			if (!newest.aborted)
+				showNoValue(errorMessage(error));
 		}
 	}
 	/** @param {string} text */
@@ -202,6 +224,7 @@ function keyBody(route, signal) {
 	// A result must not seem to belong to the user's next action.
 	document.addEventListener("click", () => result.replaceChildren(),
 		{signal});
+	redraw(countDown, COUNTDOWN_MS, signal);
 	reload();
 	return [body, result];
 }

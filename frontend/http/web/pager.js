@@ -1,6 +1,6 @@
 // A table that shows one page of a list of any length, with its controls.
 
-import {ApiError} from "./api.js";
+import {ApiError, newestOnly} from "./api.js";
 import {make} from "./common.js";
 import {button, errorMessage, input, number, statusLine} from "./forms.js";
 import {readPage} from "./pages.js";
@@ -41,7 +41,7 @@ export class Pager {
 		this.page = null;
 		this.isEstimate = false;
 		this.isStopped = false;
-		this.requests = new AbortController();
+		this.nextLoad = newestOnly(options.signal);
 		this.status = statusLine();
 		this.stop = button("Stop", () => {
 			this.isStopped = true;
@@ -63,7 +63,6 @@ export class Pager {
 		this.bar.hidden = true;
 		this.body = make("div", "", make("p", "note", "Loading…"));
 		this.element = make("div", "fields", this.bar, this.body);
-		options.signal.addEventListener("abort", () => this.requests.abort());
 	}
 
 	jumpForm() {
@@ -96,12 +95,8 @@ export class Pager {
 	 * @returns {Promise<void>}
 	 */
 	async load(start = this.start) {
-		if (this.options.signal.aborted)
-			return;
-		this.requests.abort();
-		this.requests = new AbortController();
+		const signal = this.nextLoad();
 		this.isStopped = false;
-		const {signal} = this.requests;
 		const pages = readPage(this.options.route,
 			{...this.query, limit: this.size.value}, start, signal);
 		try {

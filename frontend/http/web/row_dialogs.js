@@ -74,6 +74,7 @@ export function openNewKey(route) {
 		Object.assign(document.createElement("select"), {name: "Type"});
 	const ttl = ttlField();
 	let form = rowForm(TYPES[0], []);
+	let name = "";
 	type.append(...[...TYPES, DOCUMENT].map(
 		(name) => new Option(typeName(name), name)));
 	type.addEventListener("change", () => {
@@ -85,11 +86,12 @@ export function openNewKey(route) {
 	openDialog({title: "New key", action: "Create",
 		content: [key.element, labelled("Type", type), form.element,
 			ttl.element],
-		submit: async () => {
-			await write(route.db, key.read(),
+		submit: () => {
+			name = key.read();
+			return write(route.db, name,
 				createKey(type.value, form.read(), ttl.read()));
-			navigate({...route, key: key.read()});
-		}});
+		},
+		done: () => navigate({...route, key: name})});
 }
 
 /**

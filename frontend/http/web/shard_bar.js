@@ -1,6 +1,6 @@
 // The lines that name this node's shard, and link to the others' consoles.
 
-import {get} from "./api.js";
+import {get, newestOnly} from "./api.js";
 import {at, make} from "./common.js";
 import {shardLink} from "./forms.js";
 
@@ -14,6 +14,7 @@ export const isOneOfSeveralShards = () => !at("shards").hidden;
  * @type {Promise<{own: number | null, others: Json[]}>}
  */
 let shards = Promise.resolve({own: null, others: []});
+const nextRead = newestOnly();
 
 /** @type {(others: Json[], fragment: string) => (Node | string)[]} */
 const linksTo = (others, fragment) => others.flatMap(({shard, origin}) =>
@@ -22,11 +23,14 @@ const linksTo = (others, fragment) => others.flatMap(({shard, origin}) =>
 
 /** A failure hides the line. The views report it, or ask for a login. */
 export async function showShards() {
-	shards = get("shards", {}, new AbortController().signal)
+	const signal = nextRead();
+	shards = get("shards", {}, signal)
 		.catch(() => ({shard: null, shards: []}))
 		.then((map) => ({own: map.shard, others: map.shards.filter(
 			(/** @type {Json} */ {shard}) => shard !== map.shard)}));
 	const {own, others} = await shards;
+	if (signal.aborted)
+		return;
 	at("shards").hidden = others.length === 0;
 	at("shards").replaceChildren(
 		`This console shows only the keys of shard ${own}. Other shards:`,

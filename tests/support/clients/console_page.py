@@ -1,5 +1,6 @@
 """The console in Chromium, and the base of the tests that use it."""
 
+import contextlib
 import json
 import unittest
 
@@ -8,6 +9,24 @@ from support.clients.resp_client import RespClient
 from support.nodes.node import Node
 
 MARKUP = "<img src=x onerror=alert(1)><b>"
+HOLD_REPLY = """{
+    const send = fetch;
+    window.release = null;
+    window.fetch = async (path, options) => {
+        if (!path.includes(%s))
+            return send(path, options);
+        window.fetch = send;
+        const reply = await send(path, options);
+        const body = await reply.text();
+        return new Promise((resolve, reject) => {
+            window.release = () => options.signal?.aborted
+                ? reject(options.signal.reason)
+                : resolve(Object.assign(new Response(body, reply), {
+                    text: async () => body,
+                    json: async () => JSON.parse(body)}));
+        });
+    };
+}"""
 
 
 class Console(Page):
@@ -21,13 +40,33 @@ class Console(Page):
         self.wait_for("!!" + script)
         return script
 
-    def click(self, text, row=None):
+    def control(self, text, row=None):
         condition = "(e.querySelector('bdi') ?? e).textContent === %s" % (
             json.dumps(text))
         if row is not None:
             condition += " && e.closest('tr')?.innerText.includes(%s)" % (
                 json.dumps(row))
-        self.run(self.element("a, button", condition) + ".click()")
+        return self.element("a, button", condition)
+
+    def click(self, text, row=None):
+        self.run(self.control(text, row) + ".click()")
+
+    def activate(self, text, row=None):
+        """Presses Enter on a link or a button."""
+        self.run(self.control(text, row) + ".focus()")
+        self.press("Enter", 13, "\r")
+
+    def typed(self, name):
+        return self.run(self.element(f"[name={name}]") + ".value")
+
+    @contextlib.contextmanager
+    def holding_reply(self, route):
+        """Holds the reply to the next request for a route. The block ends
+        when the page has handled that reply."""
+        self.run(HOLD_REPLY % json.dumps(route))
+        yield
+        self.wait_for("release !== null")
+        self.run("release(); new Promise((resolve) => setTimeout(resolve))")
 
     def fill(self, **fields):
         for name, value in fields.items():
