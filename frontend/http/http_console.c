@@ -29,6 +29,7 @@ WEB_FILE(web_row_dialogs_js, WEB "row_dialogs.js")
 WEB_FILE(web_shard_bar_js, WEB "shard_bar.js")
 WEB_FILE(web_size_view_js, WEB "size_view.js")
 WEB_FILE(web_trace_js, WEB "trace.js")
+WEB_FILE(web_value_view_js, WEB "value_view.js")
 WEB_FILE(web_values_js, WEB "values.js")
 
 static const struct {
@@ -59,6 +60,7 @@ static const struct {
     {"shard_bar.js", WEB_JAVASCRIPT, web_shard_bar_js},
     {"size_view.js", WEB_JAVASCRIPT, web_size_view_js},
     {"trace.js", WEB_JAVASCRIPT, web_trace_js},
+    {"value_view.js", WEB_JAVASCRIPT, web_value_view_js},
     {"values.js", WEB_JAVASCRIPT, web_values_js},
 };
 

@@ -29,6 +29,20 @@ export class ApiError extends Error {
 }
 
 /**
+ * Returns true if a write was refused because its target had changed.
+ * @param {unknown} error
+ */
+export const isConflict = (error) =>
+	error instanceof ApiError && error.status === 412;
+
+/**
+ * Like isConflict(), but also true if the target is gone, or is in the way.
+ * @param {unknown} error
+ */
+export const isRefusal = (error) =>
+	error instanceof ApiError && [404, 409, 412].includes(error.status);
+
+/**
  * Only this page knows the secret. The browser does not store it, and so cannot
  * add it to the requests of other sites.
  * @type {Record<string, string>}
@@ -137,7 +151,7 @@ export const withPrefix = (path, db, prefix) =>
  * Reads a route that returns JSON. Undefined parameters are left out.
  * @param {string} route
  * @param {Query} query
- * @param {AbortSignal} signal
+ * @param {AbortSignal} [signal]
  * @returns {Promise<Json>}
  */
 export async function get(route, query, signal) {
@@ -186,7 +200,7 @@ export async function* listKeys(db, prefix, isGrouped, signal) {
  * Returns the JSON text of the response, for parseEntry() of values.js.
  * @param {number} db
  * @param {Bytes} key
- * @param {AbortSignal} signal
+ * @param {AbortSignal} [signal]
  */
 export async function read(db, key, signal) {
 	const body = JSON.stringify({get: [{key_b64: btoa(key)}]});
@@ -202,7 +216,7 @@ const decodeResult = (value) => Array.isArray(value) ? value.map(decodeResult)
  * Runs a Redis command that reads, and returns its result with Bytes.
  * @param {number} db
  * @param {(Bytes | number)[]} words
- * @param {AbortSignal} signal
+ * @param {AbortSignal} [signal]
  * @returns {Promise<any>}
  */
 export async function runCommand(db, words, signal) {
@@ -223,18 +237,23 @@ const encodeOperation = (key, {json, ...rest}) =>
 
 /**
  * Applies the operations of a batch to one key, atomically.
- * @type {(db: number, key: Bytes, operations: Json[]) => Promise<Json>}
+ * @param {number} db
+ * @param {Bytes} key
+ * @param {Json[]} operations
+ * @param {string} conflict what it means if their condition fails
  */
-export const write = (db, key, operations) => requestWrite("batch?db=" + db, {
-	method: "POST",
-	body: Uint8Array.from(`{"write":[${operations.map(
+export function write(db, key, operations,
+	conflict = "another client has written this key") {
+	const body = Uint8Array.from(`{"write":[${operations.map(
 		(operation) => encodeOperation(key, operation))}]}`,
-	(byte) => byte.charCodeAt(0)),
-}).catch((error) => {
-	throw error.status !== 412 ? error : new ApiError(412,
-		"Nothing was written: another client has created, changed or " +
-		"deleted this key. Reload it first.");
-});
+	(byte) => byte.charCodeAt(0));
+	return requestWrite("batch?db=" + db, {method: "POST", body})
+		.catch((error) => {
+			if (isConflict(error))
+				error.message = `Nothing was written: ${conflict}.`;
+			throw error;
+		});
+}
 
 /**
  * Sends a request to /-/edit.
@@ -243,7 +262,7 @@ export const write = (db, key, operations) => requestWrite("batch?db=" + db, {
 export const editElement = (db, key, edit) => requestWrite("edit?db=" + db,
 	{method: "POST", body: JSON.stringify({...edit, key_b64: btoa(key)})})
 	.catch((error) => {
-		if ([404, 409, 412].includes(error.status))
+		if (isRefusal(error))
 			error.message += " Nothing was written.";
 		throw error;
 	});

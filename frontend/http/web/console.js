@@ -5,7 +5,7 @@ import {denials, logIn, logOut, newestOnly} from "./api.js";
 import {fromUrl} from "./bytes.js";
 import {changesView} from "./changes.js";
 import {at, make} from "./common.js";
-import {errorMessage, hrefOf, navigate} from "./forms.js";
+import {errorMessage, hrefOf, navigate, showResult} from "./forms.js";
 import {keyList, markOpenKey} from "./key_list.js";
 import {keyView} from "./key_view.js";
 import {queryView} from "./query_view.js";
@@ -165,8 +165,10 @@ at("db").addEventListener("change", () => navigate(
 	{...currentRoute(), db: Number(inputAt("db").value), key: "", index: ""}));
 addEventListener("hashchange", () => {
 	closeDialogs();
+	showResult("");
 	show();
 });
+addEventListener("click", () => showResult(""));
 addEventListener("reload", reload);
 at("view").addEventListener("keydown", (event) => {
 	if (event.key === "Escape" && !(event.target instanceof HTMLInputElement))

@@ -1,7 +1,7 @@
 // Edits of one element. The node checks that this element is still as it was
 // shown, so other clients may write the rest of the key meanwhile.
 
-import {ApiError, bytesOf, editElement} from "./api.js";
+import {bytesOf, editElement, runCommand} from "./api.js";
 
 /**
  * @typedef {import("./api.js").Json} Json
@@ -51,6 +51,17 @@ export const replaceElement = ({db, key, type}, old, row) =>
 	editElement(db, key, {op: "replace", type, old: encodeShown(type, old),
 		new: encodeRow(type, row)});
 
+/**
+ * Reads a field of a hash or a member of a sorted set again. Returns null if it
+ * has been removed.
+ * @type {(collection: Collection, name: Bytes) => Promise<Row | null>}
+ */
+export async function currentRow({db, key, type}, name) {
+	const value =
+		await runCommand(db, [type === "hash" ? "HGET" : "ZSCORE", key, name]);
+	return value === null ? null : [name, String(value)];
+}
+
 /** @type {(collection: Collection, old: Shown) => Promise<unknown>} */
 export const removeElement = ({db, key, type}, old) =>
 	editElement(db, key, {op: "remove", type, old: encodeShown(type, old)});
@@ -67,10 +78,3 @@ export const settlePending = ({db, key, group}, pending, consumer) =>
 			consumer_b64: btoa(bytesOf(pending, "consumer"))},
 		...consumer === undefined ? {op: "ack"}
 			: {op: "claim", new: {consumer_b64: btoa(consumer)}}});
-
-/**
- * Returns true if a write was refused because its target had changed.
- * @param {unknown} error
- */
-export const isConflict = (error) =>
-	error instanceof ApiError && error.status === 412;

@@ -1,15 +1,16 @@
 // Shows the elements of a collection page by page, and edits them.
 
+import {isConflict} from "./api.js";
 import {fromText} from "./bytes.js";
 import {bytes, make, table} from "./common.js";
-import {addElement, isConflict, removeElement, replaceElement}
+import {addElement, currentRow, removeElement, replaceElement}
 	from "./edits.js";
 import {Confirmation, button, input, openAfter, showShort, timeLeft}
 	from "./forms.js";
 import {Pager} from "./pager.js";
 import {rowOf, wholeElement} from "./pages.js";
-import {EDIT_BYTES_MAX, FORMS, deleteRow, editRow, viewRow}
-	from "./row_dialogs.js";
+import {EDIT_BYTES_MAX, FORMS, deleteRow, editRow, overwriteConfirmation,
+	viewRow} from "./row_dialogs.js";
 
 /**
  * @typedef {import("./api.js").Json} Json
@@ -28,11 +29,12 @@ const FILTER_DELAY_MS = 200;
  * @param {string} type
  * @param {Shown} shown
  */
-function confirmRemoval({route: {db, key}, report}, type, shown) {
+function confirmRemoval({route: {db, key}, commit}, type, shown) {
 	let old = shown;
 	deleteRow(type, shown.row, async () => {
 		try {
-			await removeElement({db, key, type}, old);
+			await commit(removeElement({db, key, type}, old),
+				`The ${FORMS[type].noun} was deleted.`);
 		} catch (error) {
 			if (!isConflict(error))
 				throw error;
@@ -40,19 +42,30 @@ function confirmRemoval({route: {db, key}, report}, type, shown) {
 			throw new Confirmation(/** @type {Error} */ (error).message,
 				"Delete anyway");
 		}
-		await report(`The ${FORMS[type].noun} was deleted.`);
 	});
 }
 
 /**
+ * After a conflict, the next attempt replaces the value that the dialog shows.
  * @param {View} view
  * @param {string} type
  * @param {Shown} shown
  */
-function openEditor({route: {db, key}, report}, type, shown) {
+function openEditor({route: {db, key}, commit}, type, shown) {
+	const collection = {db, key, type};
+	let old = shown;
 	editRow(type, shown.row, async (row) => {
-		await replaceElement({db, key, type}, shown, row);
-		await report(`The ${FORMS[type].noun} was saved.`);
+		try {
+			await commit(replaceElement(collection, old, row),
+				`The ${FORMS[type].noun} was saved.`);
+		} catch (error) {
+			const current = isConflict(error) &&
+				await currentRow(collection, old.row[0]).catch(() => null);
+			if (!current)
+				throw error;
+			old = {row: current};
+			throw overwriteConfirmation(type, current);
+		}
 	});
 }
 
@@ -125,10 +138,8 @@ export function elementView(view, type) {
 		ariaLabel: "Filter"});
 	const {noun} = FORMS[type];
 	const add = button("Add " + noun, () => editRow(type, undefined,
-		async (row) => {
-			await addElement({db, key, type}, row);
-			await view.report(`The ${noun} was added.`);
-		}));
+		(row) => view.commit(addElement({db, key, type}, row),
+			`The ${noun} was added.`)));
 	const pager = new Pager({route: "elements", query: {db, key, refs: true},
 		signal, emptyText: "No elements.", hasIds: type === "stream",
 		describe: (page) => describePage(view, page),

@@ -3,7 +3,7 @@
 import {ApiError} from "./api.js";
 import {fromEscaped, fromText, toEscaped, toPlain, toRuns, toUrl}
 	from "./bytes.js";
-import {bytes, duration, make} from "./common.js";
+import {at, bytes, duration, make} from "./common.js";
 import {applyJsonEdit, formatJson, isJson} from "./json_format.js";
 
 /**
@@ -101,6 +101,14 @@ export function statusLine() {
 	const element = make("span", "note");
 	element.setAttribute("role", "status");
 	return element;
+}
+
+/**
+ * Shows the result of a write, until the user's next action.
+ * @param {string} text
+ */
+export function showResult(text) {
+	at("result").textContent = text;
 }
 
 /** @type {(data: Bytes, isMultiline: boolean) => (Node | string)[]} */
@@ -213,10 +221,12 @@ export class Confirmation extends Error {
 	/**
 	 * @param {string} message
 	 * @param {string} action the new text of the dialog's button
+	 * @param {Node[]} details are shown below the message
 	 */
-	constructor(message, action) {
+	constructor(message, action, ...details) {
 		super(message);
 		this.action = action;
+		this.details = details;
 	}
 }
 
@@ -335,7 +345,7 @@ export function openDialog(
 	const dialog = document.createElement("dialog");
 	const confirm =
 		make("button", isDestructive ? "danger" : "primary", action ?? "");
-	const problem = make("div");
+	const problem = make("div", "fields");
 	const form = make("form", "", make("h2", "", title), ...content, problem,
 		make("div", "actions",
 			button(action ? "Cancel" : "Close", () => dialog.close()),
@@ -355,11 +365,12 @@ export function openDialog(
 			await submit?.();
 		} catch (error) {
 			const message = errorMessage(error);
+			problem.append(message);
 			if (error instanceof Confirmation) {
 				message.className = "warning";
 				confirm.textContent = error.action;
+				problem.append(...error.details);
 			}
-			problem.append(message);
 		}
 		confirm.toggleAttribute("disabled", false);
 		waiting?.remove();

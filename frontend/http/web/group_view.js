@@ -55,17 +55,15 @@ export function groupList({route, signal}) {
  * @param {Bytes} group
  * @param {Json} item a pending entry
  */
-function pendingActions({route: {db, key}, report}, group, item) {
+function pendingActions({route: {db, key}, commit}, group, item) {
 	const describe = () => make("p", "", make("span", "bytes", item.id),
 		" is pending for ", showName(bytesOf(item, "consumer")), ".");
 	const acknowledge = () => openDialog({title: "Acknowledge this entry?",
 		content: [describe(), make("p", "note", "The group will not deliver " +
 			"the entry again. This does not delete it from the stream.")],
 		action: "Acknowledge",
-		submit: async () => {
-			await settlePending({db, key, group}, item);
-			await report(`Entry ${item.id} was acknowledged.`);
-		}});
+		submit: () => commit(settlePending({db, key, group}, item),
+			`Entry ${item.id} was acknowledged.`)});
 	function claim() {
 		const consumer = input({name: "Consumer", required: true});
 		openDialog({title: "Claim this entry", action: "Claim",
@@ -73,11 +71,9 @@ function pendingActions({route: {db, key}, report}, group, item) {
 				make("p", "note", "The consumer gets the entry when it reads " +
 					"its own pending entries. A consumer that does not exist " +
 					"is created.")],
-			submit: async () => {
-				await settlePending({db, key, group}, item,
-					fromEscaped(consumer.value));
-				await report(`Entry ${item.id} was claimed.`);
-			}});
+			submit: () => commit(settlePending({db, key, group}, item,
+				fromEscaped(consumer.value)),
+			`Entry ${item.id} was claimed.`)});
 	}
 	return make("span", "actions", button("Acknowledge", acknowledge, "link"),
 		button("Claim", claim, "link"));

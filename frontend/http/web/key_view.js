@@ -1,17 +1,17 @@
 // Shows one key: its summary, the actions on all of it, and its value.
 
-import {ApiError, get, newestOnly, read, write} from "./api.js";
+import {ApiError, get, isConflict, isRefusal, newestOnly, write}
+	from "./api.js";
 import {bytes, make, renew} from "./common.js";
-import {isConflict} from "./edits.js";
 import {elementView} from "./element_view.js";
 import {Confirmation, button, errorMessage, hasPassed, link, navigate, number,
-	openDialog, plural, redraw, showLong, showShort, showValue, statusLine,
-	timeLeft} from "./forms.js";
+	openDialog, plural, redraw, showLong, showResult, showShort, timeLeft}
+	from "./forms.js";
 import {groupList, groupView} from "./group_view.js";
 import {tagOpenKey} from "./key_list.js";
-import {EDIT_BYTES_MAX, FORMS, editRow, ttlField} from "./row_dialogs.js";
-import {DOCUMENT, changeValue, changeTtl, deleteKey, parseEntry, typeName}
-	from "./values.js";
+import {FORMS, ttlField} from "./row_dialogs.js";
+import {valueView} from "./value_view.js";
+import {DOCUMENT, changeTtl, deleteKey, typeName} from "./values.js";
 
 /**
  * @typedef {import("./api.js").Json} Json
@@ -21,8 +21,8 @@ import {DOCUMENT, changeValue, changeTtl, deleteKey, parseEntry, typeName}
  * @property {Route} route
  * @property {AbortSignal} signal
  * @property {() => Promise<void>} reload
- * @property {(result: string) => Promise<void>} report reloads after a write,
- *     and shows its result
+ * @property {(writing: Promise<unknown>, result: string) => Promise<void>}
+ *     commit waits for a write, reloads the key, and shows the result
  * @property {(head: Json) => void} onHead takes a newer state of the key
  *
  * @typedef {{elements: HTMLElement[], load: () => Promise<unknown>,
@@ -31,40 +31,11 @@ import {DOCUMENT, changeValue, changeTtl, deleteKey, parseEntry, typeName}
 
 const COUNTDOWN_MS = 1000;
 
-/**
- * Shows a string or a document.
- * @param {View} view
- * @param {string} type
- * @returns {Content}
- */
-function wholeView({route: {db, key}, signal, reload}, type) {
-	const body = make("div");
-	const action = make("div");
-	const nextLoad = newestOnly(signal);
-	async function load() {
-		const entry = parseEntry(await read(db, key, nextLoad()), Date.now());
-		if (entry?.type !== type)
-			return reload();
-		const [row] = entry.rows;
-		const edit = button("Edit", () => editRow(type, row, (changed) =>
-			write(db, key, changeValue(entry, changed, Date.now()))
-				.then(reload)));
-		if (row[0].length > EDIT_BYTES_MAX) {
-			edit.toggleAttribute("disabled", true);
-			edit.title = "The console edits up to " + bytes(EDIT_BYTES_MAX);
-		}
-		action.replaceChildren(edit);
-		body.replaceChildren(showValue(FORMS[type].labels[0], row[0],
-			type === DOCUMENT));
-	}
-	return {elements: [body], load, action};
-}
-
 /** @type {(view: View, type: string) => Content} */
 function contentOf(view, type) {
 	const {hasGroups, group} = view.route;
 	if (type === "string" || type === DOCUMENT)
-		return wholeView(view, type);
+		return valueView(view, type);
 	if (type !== "stream" || !hasGroups)
 		return elementView(view, type);
 	return group === undefined ? groupList(view) : groupView(view, group);
@@ -92,7 +63,7 @@ const summarize = ({type, count, bytes: size, deadlineMs}) => [typeName(type),
 /**
  * Reads a key's type, size and entity tag. Returns null if it does not exist.
  * @param {Route} route
- * @param {AbortSignal} signal
+ * @param {AbortSignal} [signal]
  * @returns {Promise<Json | null>}
  */
 async function readHead({db, key}, signal) {
@@ -111,11 +82,10 @@ const withDeadline = (json) => json.ttl === undefined ? json
 
 /**
  * A key that has changed since it was shown is deleted after a confirmation.
- * @param {View} view
+ * @param {Route} route
  * @param {string} shownTag
  */
-function confirmDeletion(view, shownTag) {
-	const {route} = view;
+function confirmDeletion(route, shownTag) {
 	let etag = shownTag;
 	async function submit() {
 		try {
@@ -123,7 +93,7 @@ function confirmDeletion(view, shownTag) {
 		} catch (error) {
 			if (!isConflict(error))
 				throw error;
-			const head = await readHead(route, view.signal);
+			const head = await readHead(route);
 			if (head === null)
 				throw new Error("Nothing was deleted: this key no longer " +
 					"exists.");
@@ -143,15 +113,31 @@ function confirmDeletion(view, shownTag) {
  * @param {View} view
  * @param {() => Json} latest returns the key's state
  */
-const keyActions = (view, latest) => [
+const keyActions = ({route, commit}, latest) => [
 	button("Set TTL", () => {
-		const {route, reload} = view;
 		const ttl = ttlField(latest().deadlineMs);
 		openDialog({title: "Set TTL", content: [ttl.element], action: "Save",
-			submit: () => write(route.db, route.key, changeTtl(ttl.read()))
-				.then(reload)});
+			submit: () => commit(write(route.db, route.key,
+				changeTtl(ttl.read()), "this key no longer exists"),
+			"The TTL was saved.")});
 	}),
-	button("Delete key", () => confirmDeletion(view, latest().etag))];
+	button("Delete key", () => confirmDeletion(route, latest().etag))];
+
+/**
+ * A refusal means that the key is no longer as shown, so it also reloads.
+ * @type {(reload: View["reload"]) => View["commit"]}
+ */
+const committer = (reload) => async (writing, result) => {
+	try {
+		await writing;
+	} catch (error) {
+		if (isRefusal(error))
+			await reload();
+		throw error;
+	}
+	await reload();
+	showResult(result);
+};
 
 /**
  * @param {Route} route
@@ -161,10 +147,9 @@ function keyBody(route, signal) {
 	const body = make("div", "fields", make("p", "note", "Loading…"));
 	const summary = make("span", "note summary");
 	const tabs = make("div");
-	const result = statusLine();
 	const nextReload = newestOnly(signal);
 	/** @type {View} */
-	const view = {route, signal, reload, report, onHead};
+	const view = {route, signal, reload, commit: committer(reload), onHead};
 	/** @type {Json} */
 	let head = {};
 	/** @type {Content} */
@@ -215,18 +200,9 @@ function keyBody(route, signal) {
 				showNoValue(errorMessage(error));
 		}
 	}
-	/** @param {string} text */
-	async function report(text) {
-		await reload();
-		result.textContent = text;
-	}
-	result.className = "result";
-	// A result must not seem to belong to the user's next action.
-	document.addEventListener("click", () => result.replaceChildren(),
-		{signal});
 	redraw(countDown, COUNTDOWN_MS, signal);
 	reload();
-	return [body, result];
+	return body;
 }
 
 /**
@@ -241,5 +217,5 @@ export function keyView(route, signal) {
 	const heading = make("h2", "", showLong(route.key, 256, false));
 	back.className = "back";
 	heading.tabIndex = -1;
-	return [back, heading, ...keyBody(route, signal)];
+	return [back, heading, keyBody(route, signal)];
 }

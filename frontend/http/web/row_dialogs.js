@@ -2,8 +2,8 @@
 
 import {write} from "./api.js";
 import {make} from "./common.js";
-import {button, bytesField, errorMessage, input, labelled, navigate, openDialog,
-	showShort, showValue} from "./forms.js";
+import {Confirmation, button, bytesField, errorMessage, input, labelled,
+	navigate, openDialog, showShort, showValue} from "./forms.js";
 import {DOCUMENT, TYPES, createKey, typeName} from "./values.js";
 
 /**
@@ -89,7 +89,8 @@ export function openNewKey(route) {
 		submit: () => {
 			name = key.read();
 			return write(route.db, name,
-				createKey(type.value, form.read(), ttl.read()));
+				createKey(type.value, form.read(), ttl.read()),
+				"this key exists. Choose another name");
 		},
 		done: () => navigate({...route, key: name})});
 }
@@ -105,6 +106,19 @@ export function editRow(type, old, save) {
 	openDialog({title: (old ? "Edit " : "Add ") + FORMS[type].noun,
 		content: [form.element], action: "Save",
 		submit: () => save(form.read())});
+}
+
+/**
+ * Asks whether an edit may replace what another client has written.
+ * @param {string} type
+ * @param {Row} row as it is now
+ */
+export function overwriteConfirmation(type, row) {
+	const last = row.length - 1;
+	const noun = FORMS[type].labels[last].toLowerCase();
+	return new Confirmation("Nothing was written: another client has changed " +
+		`this ${noun}. Your text is kept above.`, "Save anyway",
+	showValue("Current " + noun, row[last]));
 }
 
 /**
