@@ -88,5 +88,5 @@ export function changesView(route, signal) {
 		() => withPrefix("watch", route.db, route.prefix) + "&after=" + cursor,
 		signal, onLine, state.update)
 		.catch((error) => bar.replaceWith(errorMessage(error)));
-	return [make("section", "", prefixForm(route, "Watch"), bar, body)];
+	return [make("section", "", prefixForm(route, "Watch").element, bar, body)];
 }

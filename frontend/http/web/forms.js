@@ -413,26 +413,33 @@ export async function openAfter(title, reply, signal, open) {
 }
 
 /**
- * A form that sets the prefix of the route.
+ * A form that sets the prefix of the route. `withTyped` calls a function with
+ * the route of the prefix that is typed, or else shows why that is not valid.
  * @param {Route} route
  * @param {string} action
  */
 export function prefixForm(route, action) {
 	const field = input({name: "prefix", placeholder: "Prefix, such as user:",
 		ariaLabel: "Prefix", value: toEscaped(route.prefix, false)});
-	const form = make("form", "row", field, make("button", "", action));
-	field.addEventListener("input", () => field.setCustomValidity(""));
-	form.addEventListener("submit", (event) => {
-		event.preventDefault();
+	const element = make("form", "row", field, make("button", "", action));
+	/** @param {(typed: Route) => unknown} use */
+	function withTyped(use) {
+		let prefix;
 		try {
-			navigate({...route, prefix: fromEscaped(field.value), search: "",
-				key: ""});
+			prefix = fromEscaped(field.value);
 		} catch (error) {
 			field.setCustomValidity(/** @type {Error} */ (error).message);
 			field.reportValidity();
+			return;
 		}
+		use({...route, prefix, search: "", key: ""});
+	}
+	field.addEventListener("input", () => field.setCustomValidity(""));
+	element.addEventListener("submit", (event) => {
+		event.preventDefault();
+		withTyped(navigate);
 	});
-	return form;
+	return {element, field, withTyped};
 }
 
 /**

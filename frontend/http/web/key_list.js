@@ -4,8 +4,8 @@ import {countPrefix, deletePrefix, listKeys} from "./api.js";
 import {fromText, toRuns} from "./bytes.js";
 import {duration, make} from "./common.js";
 import {breadcrumbs, button, hrefOf, input, link, listingError, navigate,
-	number, openAfter, openDialog, plural, prefixForm, showLong, showShort,
-	statusLine} from "./forms.js";
+	number, openAfter, openDialog, plural, prefixForm, showLong, showResult,
+	showShort, statusLine} from "./forms.js";
 import {searchKeys} from "./pages.js";
 import {typeName} from "./values.js";
 import {openNewKey} from "./row_dialogs.js";
@@ -14,6 +14,7 @@ import {isOneOfSeveralShards, searchScope} from "./shard_bar.js";
 /**
  * @typedef {import("./api.js").Listed} Listed
  * @typedef {import("./forms.js").Route} Route
+ * @typedef {ReturnType<typeof prefixForm>} PrefixForm
  */
 
 const PAGE_ROWS = 100;
@@ -22,18 +23,20 @@ const PAGE_ROWS = 100;
 const countKeys = (count) => plural(count, "key");
 
 /**
- * @param {Route} route
+ * @param {Route} route of the list
+ * @param {import("./bytes.js").Bytes} prefix
  * @param {number} count
  */
-function confirmDeletion(route, count) {
-	const {db, prefix} = route;
+function confirmDeletion(route, prefix, count) {
+	const {db} = route;
 	openDialog({title: `Delete ${countKeys(count)}?`,
 		content: [make("p", "", `This deletes all keys of database ${db} ` +
 			"that begin with ", make("code", "", showLong(prefix, 256, false)),
 		isOneOfSeveralShards() ? ", on this shard only" : "",
 		". It cannot be undone.")],
 		action: "Delete " + countKeys(count), isDestructive: true,
-		submit: () => deletePrefix(db, prefix),
+		submit: async () =>
+			showResult(`Deleted ${countKeys(await deletePrefix(db, prefix))}.`),
 		done: () => navigate({...route, key: ""})});
 }
 
@@ -129,17 +132,47 @@ function keyLoader(route, list, keys) {
 	return element;
 }
 
-/** @param {Route} route */
-function searchForm(route) {
+/**
+ * @param {Route} route
+ * @param {PrefixForm} prefixes
+ */
+function searchForm(route, {withTyped}) {
 	const field = input({type: "search", name: "search", ariaLabel: "Search",
 		placeholder: "Text or pattern, as *:failed",
 		value: toRuns(route.search, false).join("")});
 	const form = make("form", "row", field, make("button", "", "Search"));
 	form.addEventListener("submit", (event) => {
 		event.preventDefault();
-		navigate({...route, search: fromText(field.value), key: ""});
+		withTyped(
+			(typed) => navigate({...typed, search: fromText(field.value)}));
 	});
 	return form;
+}
+
+/**
+ * The actions on the prefix that is typed, which need not be the listed one.
+ * @param {Route} route
+ * @param {PrefixForm} prefixes
+ * @param {AbortSignal} signal
+ */
+function prefixActions(route, {field, withTyped}, signal) {
+	const groups = input({type: "checkbox", name: "grouped",
+		checked: !route.flat});
+	const status = make("div");
+	const remove = button("Delete prefix", () => withTyped(async ({prefix}) => {
+		status.replaceChildren(make("p", "note", "Counting the keys…"));
+		await openAfter("Delete prefix", countPrefix(route.db, prefix), signal,
+			(count) => confirmDeletion(route, prefix, count));
+		status.replaceChildren();
+	}));
+	remove.hidden = route.prefix === "";
+	field.addEventListener("input", () => {
+		remove.hidden = field.value === "";
+	});
+	groups.addEventListener("change", () =>
+		withTyped((typed) => navigate({...typed, flat: !groups.checked})));
+	return [make("div", "row", make("label", "check", groups, "Group by colon"),
+		remove, button("New key", () => withTyped(openNewKey))), status];
 }
 
 /** @param {KeyboardEvent} event */
@@ -160,30 +193,17 @@ function moveFocus(event) {
 export function keyList(route, signal) {
 	const {db, prefix, search} = route;
 	const list = make("ul", "keys");
-	const deletion = make("div");
-	const groups = input({type: "checkbox", name: "grouped",
-		checked: !route.flat});
-	groups.addEventListener("change",
-		() => navigate({...route, key: "", flat: !groups.checked}));
+	const prefixes = prefixForm(route, "List");
 	list.addEventListener("keydown", moveFocus);
 	const loader = keyLoader(route, list, search
 		? searchKeys(db, search, prefix, signal)
 		: listKeys(db, prefix, !route.flat, signal));
-	const forms = [prefixForm(route, "List"), searchForm(route)];
-	async function countForDeletion() {
-		deletion.replaceChildren(make("p", "note", "Counting the keys…"));
-		await openAfter("Delete prefix", countPrefix(db, prefix), signal,
-			(count) => confirmDeletion(route, count));
-		deletion.replaceChildren();
-	}
+	const forms = [prefixes.element, searchForm(route, prefixes)];
 	// "Delete prefix" would seem to delete only the matches.
 	if (search)
 		return [...forms, breadcrumbs(route),
 			searchScope(hrefOf({...route, key: ""})), loader,
 			make("div", "scroll", list)];
-	return [...forms,
-		make("div", "row", make("label", "check", groups, "Group by colon"),
-			prefix === "" ? "" : button("Delete prefix", countForDeletion),
-			button("New key", () => openNewKey(route))),
-		deletion, breadcrumbs(route), make("div", "scroll", list, loader)];
+	return [...forms, ...prefixActions(route, prefixes, signal),
+		breadcrumbs(route), make("div", "scroll", list, loader)];
 }

@@ -78,7 +78,7 @@ export function sizesView(route, signal) {
 		toggle.hidden = sizes.cursor === null;
 	}
 	measure();
-	return [make("section", "wide", prefixForm(route, "Measure"),
+	return [make("section", "wide", prefixForm(route, "Measure").element,
 		make("div", "row", breadcrumbs(route), status, toggle), problem),
 	make("section", "prefixes", make("h2", "", "Largest prefixes"), prefixes),
 	make("section", "largest", make("h2", "", "Largest keys"), keys)];
