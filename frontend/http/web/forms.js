@@ -156,7 +156,7 @@ export function showLong(data, limit, isMultiline = true) {
 }
 
 /**
- * @param {string} text
+ * @param {Text | string} text
  * @param {HTMLElement} control
  */
 export const labelled = (text, control) =>
@@ -289,7 +289,7 @@ function escapedText(area, isMultiline) {
  * @param {string} label
  * @param {Bytes} initial
  * @param {number} rows
- * @returns {Field}
+ * @returns {Field & {rename: (label: string) => void}}
  */
 export function bytesField(label, initial, rows) {
 	const formatted = rows > 1 ? formatJson(initial) : null;
@@ -311,13 +311,17 @@ export function bytesField(label, initial, rows) {
 		return fill(text);
 	});
 	fill(format.checked && formatted || initial);
+	const caption = new Text(label);
 	return {
-		element: make("div", "field", labelled(label, area),
+		element: make("div", "field", labelled(caption, area),
 			make("div", "checks",
 				formatted ? make("label", "check", format, "Format JSON") : "",
 				make("label", "check", escapes, "Escapes (\\xff)"))),
 		read: () =>
 			format.checked ? applyJsonEdit(unformatted, typed()) : typed(),
+		rename: (text) => {
+			caption.data = area.name = text;
+		},
 	};
 }
 

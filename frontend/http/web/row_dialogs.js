@@ -15,6 +15,7 @@ import {DOCUMENT, TYPES, createKey, typeName} from "./values.js";
 /** A text area with more is too slow to use. */
 export const EDIT_BYTES_MAX = 1 << 20;
 const SHOWN_FIELDS_MAX = 1000;
+const CONTENT_ROWS = 6;
 
 /** @type {Record<string, {noun: string, labels: string[]}>} */
 export const FORMS = {
@@ -27,34 +28,74 @@ export const FORMS = {
 	[DOCUMENT]: {noun: "document", labels: ["Document"]},
 };
 
-/**
- * @param {string} label
- * @param {string} value
- * @returns {Field}
- */
-function rowField(label, value) {
-	if (label !== "Score" && label !== "ID")
-		return bytesField(label, value, label === "Field" ? 1 : 6);
-	const field = input({name: label, value, required: true});
-	return {element: labelled(label, field), read: () => field.value.trim()};
-}
+/** @type {(text: string) => boolean} */
+const isScore = (text) => /^[-+]?inf(inity)?$/i.test(text) ||
+	/^[-+.\de]+$/i.test(text) && Number.isFinite(Number(text));
 
 /**
- * The fields of one row.
+ * A field of one line, whose read() throws if `problemOf` finds a problem.
+ * @param {string} label
+ * @param {string} value
+ * @param {(text: string) => string} problemOf
+ * @returns {Field}
+ */
+function checkedField(label, value, problemOf) {
+	const field = input({name: label, value, required: true});
+	function read() {
+		const text = field.value.trim();
+		if (problemOf(text))
+			throw new Error(problemOf(text));
+		return text;
+	}
+	return {element: labelled(label, field), read};
+}
+
+/** @type {(value: string) => Field} */
+const scoreField = (value) => checkedField("Score", value, (text) =>
+	isScore(text) ? "" : `The score "${text}" is not valid. Enter a number, ` +
+		"such as 1.5, or inf or -inf.");
+
+const idField = () => checkedField("ID", "*", (text) =>
+	/^(\*|\d+-\d+)$/.test(text) ? "" : `The ID "${text}" is not valid. ` +
+		"Enter * for the next ID, or two numbers, such as 1700000000000-0.");
+
+/**
+ * The fields of one row. They keep their text when the type changes.
  * @param {string} type
  * @param {Row} row the initial content
  */
 function rowForm(type, row) {
-	const fields = FORMS[type].labels.map(
-		(label, i) => rowField(label, row[i] ?? ""));
-	const element = make("div", "fields", ...fields.map((f) => f.element));
+	/** @type {(label: string) => string} */
+	const initial = (label) => row[FORMS[type].labels.indexOf(label)] ?? "";
+	/** @type {Record<string, Field>} */
+	const named = {ID: idField(), Score: scoreField(initial("Score")),
+		Field: bytesField("Field", initial("Field"), 1)};
+	/** Every type has one further field, such as "Value" or "Member". */
+	const contentLabel = (/** @type {string} */ of) =>
+		FORMS[of].labels.filter((label) => !(label in named))[0];
+	const content = bytesField("", initial(contentLabel(type)), CONTENT_ROWS);
+	const element = make("div", "fields");
+	/** @type {Field[]} the further fields of a stream entry */
+	const added = [];
+	/** @type {Field[]} */
+	let fields = [];
 	const more = button("Add field", () => {
-		fields.push(rowField("Field", ""), rowField("Value", ""));
-		more.before(...fields.slice(-2).map((field) => field.element));
+		added.push(bytesField("Field", "", 1),
+			bytesField("Value", "", CONTENT_ROWS));
+		setType("stream");
+		added.at(-2)?.element.querySelector("textarea")?.focus();
 	});
-	if (type === "stream")
-		element.append(more);
-	return {element, read: () => fields.map((field) => field.read())};
+	/** @param {string} chosen */
+	function setType(chosen) {
+		const isStream = chosen === "stream";
+		content.rename(contentLabel(chosen));
+		fields = FORMS[chosen].labels.map((label) => named[label] ?? content)
+			.concat(isStream ? added : []);
+		element.replaceChildren(...fields.map((field) => field.element),
+			isStream ? more : "");
+	}
+	setType(type);
+	return {element, setType, read: () => fields.map((field) => field.read())};
 }
 
 /** @param {number} [deadlineMs] */
@@ -73,16 +114,11 @@ export function openNewKey(route) {
 	const type =
 		Object.assign(document.createElement("select"), {name: "Type"});
 	const ttl = ttlField();
-	let form = rowForm(TYPES[0], []);
+	const form = rowForm(TYPES[0], []);
 	let name = "";
 	type.append(...[...TYPES, DOCUMENT].map(
 		(name) => new Option(typeName(name), name)));
-	type.addEventListener("change", () => {
-		const {element} = form;
-		form = rowForm(type.value,
-			type.value === "stream" ? [Date.now() + "-0"] : []);
-		element.replaceWith(form.element);
-	});
+	type.addEventListener("change", () => form.setType(type.value));
 	openDialog({title: "New key", action: "Create",
 		content: [key.element, labelled("Type", type), form.element,
 			ttl.element],
@@ -102,7 +138,7 @@ export function openNewKey(route) {
  * @param {(row: Row) => Promise<unknown>} save
  */
 export function editRow(type, old, save) {
-	const form = rowForm(type, old ?? (type === "stream" ? ["*"] : []));
+	const form = rowForm(type, old ?? []);
 	openDialog({title: (old ? "Edit " : "Add ") + FORMS[type].noun,
 		content: [form.element], action: "Save",
 		submit: () => save(form.read())});

@@ -164,8 +164,10 @@ function encodeValue(type, [first, ...rest]) {
 	case "zset":
 		return {zset_b64: [{member: btoa(first), score: rest[0]}]};
 	case "stream":
-		return {stream_b64: [{id: first, pairs: encoded.flatMap(
-			(_, i) => i % 2 === 0 ? [encoded.slice(i, i + 2)] : [])}]};
+		// A put needs an ID, so "*" takes the time from the browser's clock.
+		return {stream_b64: [{id: first === "*" ? Date.now() + "-0" : first,
+			pairs: encoded.flatMap(
+				(_, i) => i % 2 === 0 ? [encoded.slice(i, i + 2)] : [])}]};
 	default:
 		return {[type + "_b64"]: [btoa(first)]};
 	}
