@@ -16,7 +16,7 @@ HOLD_REPLY = """{
         if (!path.includes(%s))
             return send(path, options);
         window.fetch = send;
-        const reply = await send(path, options);
+        const reply = await send(path, {...options, signal: null});
         const body = await reply.text();
         return new Promise((resolve, reject) => {
             window.release = () => options.signal?.aborted
