@@ -19,20 +19,23 @@ export function make(tag, name, ...content) {
 }
 
 /**
- * Replaces those children that differ: what is selected in others stays so.
- * @param {Element} parent
- * @param {Element[]} children
+ * Replaces only those descendants that differ. The others keep their selection
+ * and focus, and a click that has begun. The new ones must have no listeners.
+ * @param {Node} parent
+ * @param {Node[]} children
  */
 export function renew(parent, children) {
 	children.forEach((child, i) => {
-		const old = parent.children[i];
+		const old = parent.childNodes[i];
 		if (old === undefined)
-			parent.append(child);
-		else if (!old.isEqualNode(child))
+			parent.appendChild(child);
+		else if (old.cloneNode().isEqualNode(child.cloneNode()))
+			renew(old, [...child.childNodes]);
+		else
 			old.replaceWith(child);
 	});
-	while (parent.children.length > children.length)
-		parent.children[children.length].remove();
+	while (parent.childNodes.length > children.length)
+		parent.childNodes[children.length].remove();
 }
 
 /**
