@@ -17,11 +17,13 @@ WEB_FILE(web_bytes_js, WEB "bytes.js")
 WEB_FILE(web_changes_js, WEB "changes.js")
 WEB_FILE(web_edits_js, WEB "edits.js")
 WEB_FILE(web_element_view_js, WEB "element_view.js")
+WEB_FILE(web_focus_js, WEB "focus.js")
 WEB_FILE(web_forms_js, WEB "forms.js")
 WEB_FILE(web_group_view_js, WEB "group_view.js")
 WEB_FILE(web_json_format_js, WEB "json_format.js")
 WEB_FILE(web_key_list_js, WEB "key_list.js")
 WEB_FILE(web_key_view_js, WEB "key_view.js")
+WEB_FILE(web_list_place_js, WEB "list_place.js")
 WEB_FILE(web_pager_js, WEB "pager.js")
 WEB_FILE(web_pages_js, WEB "pages.js")
 WEB_FILE(web_query_view_js, WEB "query_view.js")
@@ -48,11 +50,13 @@ static const struct {
     {"changes.js", WEB_JAVASCRIPT, web_changes_js},
     {"edits.js", WEB_JAVASCRIPT, web_edits_js},
     {"element_view.js", WEB_JAVASCRIPT, web_element_view_js},
+    {"focus.js", WEB_JAVASCRIPT, web_focus_js},
     {"forms.js", WEB_JAVASCRIPT, web_forms_js},
     {"group_view.js", WEB_JAVASCRIPT, web_group_view_js},
     {"json_format.js", WEB_JAVASCRIPT, web_json_format_js},
     {"key_list.js", WEB_JAVASCRIPT, web_key_list_js},
     {"key_view.js", WEB_JAVASCRIPT, web_key_view_js},
+    {"list_place.js", WEB_JAVASCRIPT, web_list_place_js},
     {"pager.js", WEB_JAVASCRIPT, web_pager_js},
     {"pages.js", WEB_JAVASCRIPT, web_pages_js},
     {"query_view.js", WEB_JAVASCRIPT, web_query_view_js},

@@ -2,8 +2,7 @@
 
 import {follow} from "./api.js";
 import {bytes, duration, make, rate, renew, table} from "./common.js";
-import {connectionState, errorMessage, link, redraw, showShort, timeOfDay}
-	from "./forms.js";
+import {errorMessage, link, liveTable, showShort, timeOfDay} from "./forms.js";
 import {HOT_WINDOW_MS, HotKeys, parseTraceLine} from "./trace.js";
 
 /**
@@ -42,20 +41,19 @@ function describeWord(route, db, {bytes: data, isKey, isCut}) {
  * @param {() => HTMLElement} describe
  */
 function traceSection(heading, query, signal, onRequest, describe) {
-	const state = connectionState();
 	const body = make("div");
-	redraw(() => renew(body, [describe()]), DRAW_MS, signal);
+	const {state, onConnection} =
+		liveTable(body, () => renew(body, [describe()]), DRAW_MS, signal);
 	follow(() => "trace?" + query, signal, (line) => {
 		const request = parseTraceLine(line);
 		if (request !== null)
 			onRequest(request);
-	}, state.update).catch((error) => {
-		state.element.remove();
+	}, onConnection).catch((error) => {
+		state.remove();
 		body.replaceWith(errorMessage(error), make("p", "note",
 			"This view needs permission to run all commands on all keys."));
 	});
-	return make("section", "", make("div", "row", ...heading, state.element),
-		body);
+	return make("section", "", make("div", "row", ...heading, state), body);
 }
 
 /**

@@ -2,8 +2,8 @@
 
 import {bytesOf, follow, withPrefix} from "./api.js";
 import {make, table} from "./common.js";
-import {button, connectionState, errorMessage, link, prefixForm, redraw,
-	showShort, timeOfDay} from "./forms.js";
+import {button, errorMessage, link, liveTable, prefixForm, redraw, showShort,
+	timeOfDay} from "./forms.js";
 import {DOCUMENT, decodeEntry, parseJson, typeName} from "./values.js";
 
 /**
@@ -48,7 +48,6 @@ function describeChange(route, {event, atMs}) {
  * @param {AbortSignal} signal
  */
 export function changesView(route, signal) {
-	const state = connectionState();
 	const total = make("span", "note");
 	const body = make("div", "changes", make("p", "note", "No changes yet."));
 	/** @type {Change[]} */
@@ -61,7 +60,6 @@ export function changesView(route, signal) {
 		isPaused = !isPaused;
 		pause.textContent = isPaused ? "Resume" : "Pause";
 	});
-	const bar = make("div", "row", state.element, total, pause);
 
 	/** @param {string} line */
 	function onLine(line) {
@@ -77,6 +75,8 @@ export function changesView(route, signal) {
 	redraw(() => {
 		total.textContent = count === 0 ? ""
 			: count.toLocaleString("en") + " received";
+	}, DRAW_MS, signal);
+	const {state, onConnection} = liveTable(body, () => {
 		if (isPaused || count === drawnCount)
 			return;
 		drawnCount = count;
@@ -84,9 +84,10 @@ export function changesView(route, signal) {
 			changes.map((change) => change.cells =
 				change.cells ?? describeChange(route, change))));
 	}, DRAW_MS, signal);
+	const bar = make("div", "row", state, total, pause);
 	follow(
 		() => withPrefix("watch", route.db, route.prefix) + "&after=" + cursor,
-		signal, onLine, state.update)
+		signal, onLine, onConnection)
 		.catch((error) => bar.replaceWith(errorMessage(error)));
 	return [make("section", "", prefixForm(route, "Watch").element, bar, body)];
 }

@@ -5,8 +5,9 @@ import {denials, logIn, logOut, newestOnly} from "./api.js";
 import {fromUrl} from "./bytes.js";
 import {changesView} from "./changes.js";
 import {at, make} from "./common.js";
+import {keepFocusIn} from "./focus.js";
 import {errorMessage, hrefOf, navigate, showResult} from "./forms.js";
-import {keyList, markOpenKey} from "./key_list.js";
+import {keyList, markOpenKey, openKeyRow} from "./key_list.js";
 import {keyView} from "./key_view.js";
 import {queryView} from "./query_view.js";
 import {showShards} from "./shard_bar.js";
@@ -29,15 +30,13 @@ const VIEWS = Object.keys(OPENERS);
 /** @type {(id: string) => HTMLInputElement} */
 const inputAt = (id) => /** @type {HTMLInputElement} */ (at(id));
 
-/** @type {(selector: string) => void} */
-const focus = (selector) => /** @type {HTMLElement | null} */ (
-	document.querySelector(selector))?.focus();
-
 const nextView = newestOnly();
 const nextKey = newestOnly();
 const nextLogin = newestOnly();
 /** The route of the view that is shown, without its key. */
 let shownHref = "";
+/** @type {Map<string, Route>} what each view showed last */
+const lastRoutes = new Map();
 let isLoggedIn = false;
 
 /** @returns {Route} */
@@ -52,6 +51,7 @@ function currentRoute() {
 		db: parseInt(parameter("db"), 10) || 0, prefix: parameter("prefix"),
 		search: parameter("search"), flat: parameter("flat") !== "",
 		key: parameter("key"), index: parameter("index"),
+		position: Math.max(0, parseInt(parameter("position"), 10) || 0),
 		hasGroups: Boolean(find("groups") ?? find("group")),
 		group: find("group") && parameter("group")};
 }
@@ -65,20 +65,34 @@ function closeView() {
 
 /** @param {Route} route */
 function openView(route) {
-	const focused = document.activeElement?.getAttribute("name");
 	closeView();
 	at("view").append(
 		...OPENERS[route.view]({...route, hasGroups: false}, nextView()));
-	if (focused)
-		document.getElementsByName(focused)[0]?.focus();
 }
 
 /** @param {Route} route */
 function openKey(route) {
+	const previous = openKeyRow();
 	document.querySelector(".value")?.replaceChildren(
 		...keyView(route, nextKey()));
 	markOpenKey({...route, hasGroups: false});
-	focus(".value h2");
+	// On a phone, this also scrolls the list back to where it was.
+	(route.key ? at("view").querySelector("h2") : previous)?.focus();
+}
+
+/**
+ * A tab returns to what its view showed last, unless the user has chosen
+ * another database or prefix since. A query does not depend on the prefix.
+ * @type {(view: string, route: Route) => Route}
+ */
+function tabRoute(view, route) {
+	const last = lastRoutes.get(view);
+	if (view === route.view)
+		return {...route, key: ""};
+	return last?.db === route.db &&
+		(view === "query" || last.prefix === route.prefix)
+		? {...last, prefix: route.prefix}
+		: {...route, view, search: "", key: ""};
 }
 
 function show() {
@@ -86,9 +100,9 @@ function show() {
 	const href = hrefOf({...route, key: ""});
 	if (!at("login").hidden)
 		return;
+	lastRoutes.set(route.view, route);
 	for (const view of VIEWS) {
-		at("tab-" + view).setAttribute("href",
-			hrefOf({...route, view, search: "", key: ""}));
+		at("tab-" + view).setAttribute("href", hrefOf(tabRoute(view, route)));
 		at("tab-" + view).ariaCurrent = String(view === route.view);
 	}
 	inputAt("db").value = String(route.db);
@@ -161,8 +175,8 @@ denials.addEventListener("403", () => {
 at("account").addEventListener("click",
 	() => isLoggedIn ? location.reload() : askForLogin());
 at("login").addEventListener("submit", submitLogin);
-at("db").addEventListener("change", () => navigate(
-	{...currentRoute(), db: Number(inputAt("db").value), key: "", index: ""}));
+at("db").addEventListener("change", () => navigate({...currentRoute(),
+	db: Number(inputAt("db").value), key: "", index: "", position: 0}));
 addEventListener("hashchange", () => {
 	closeDialogs();
 	showResult("");
@@ -172,8 +186,9 @@ addEventListener("click", () => showResult(""));
 addEventListener("reload", reload);
 at("view").addEventListener("keydown", (event) => {
 	if (event.key === "Escape" && !(event.target instanceof HTMLInputElement))
-		focus(".keys [aria-current=true]");
+		openKeyRow()?.focus();
 });
+keepFocusIn(at("view"));
 at("host").textContent = location.host;
 document.title = location.host + " – kvstore console";
 showShards();

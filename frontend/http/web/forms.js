@@ -10,7 +10,8 @@ import {applyJsonEdit, formatJson, isJson} from "./json_format.js";
  * @typedef {import("./bytes.js").Bytes} Bytes
  * @typedef {{view: string, db: number, prefix: Bytes, search: Bytes,
  *     flat: boolean, key: Bytes, hasGroups?: boolean, group?: Bytes,
- *     index?: Bytes}} Route what the page shows; stored in the URL's fragment
+ *     index?: Bytes, position?: number}} Route
+ *     what the page shows; stored in the URL's fragment
  * @typedef {{element: HTMLElement, read: () => Bytes}} Field
  */
 
@@ -21,9 +22,10 @@ let formatsJson = true;
 
 /** @type {(route: Route) => string} */
 export const hrefOf = ({view, db, prefix, search, flat, key, hasGroups,
-	group, index}) =>
+	group, index, position}) =>
 	"#" + [view, db && "db=" + db, prefix && "prefix=" + toUrl(prefix),
 		view === "query" && index && "index=" + toUrl(index),
+		view === "query" && position && "position=" + position,
 		search && "search=" + toUrl(search), key && "key=" + toUrl(key),
 		flat && "flat=1", key && hasGroups &&
 			(group === undefined ? "groups=1" : "group=" + toUrl(group)),
@@ -359,11 +361,15 @@ export function openDialog(
 		if (event.detail > 1)
 			event.preventDefault();
 	});
+	// A button that is really disabled would lose the focus.
+	const isBusy = () => confirm.ariaDisabled === "true";
 	/** @type {HTMLDialogElement | undefined} */
 	let waiting;
 	form.addEventListener("submit", async (event) => {
 		event.preventDefault();
-		confirm.toggleAttribute("disabled", true);
+		if (isBusy())
+			return;
+		confirm.ariaDisabled = "true";
 		problem.replaceChildren();
 		try {
 			await submit?.();
@@ -376,7 +382,7 @@ export function openDialog(
 				problem.append(...error.details);
 			}
 		}
-		confirm.toggleAttribute("disabled", false);
+		confirm.ariaDisabled = "false";
 		waiting?.remove();
 		const isApplied = !problem.hasChildNodes();
 		if (!dialog.open)
@@ -390,7 +396,7 @@ export function openDialog(
 	dialog.setAttribute("aria-label", title);
 	dialog.addEventListener("close", () => {
 		dialog.remove();
-		if (confirm.hasAttribute("disabled"))
+		if (isBusy())
 			waiting = openLateOutcome(title,
 				make("p", "note", "Waiting for the node…"));
 	});
@@ -469,17 +475,6 @@ export function navigate(route) {
 	dispatchEvent(new Event("reload"));
 }
 
-/** The state of a live view's connection. */
-export function connectionState() {
-	const element = make("span", "state warn", "Connecting");
-	/** @type {(isConnected: boolean, reason?: string) => void} */
-	const update = (isConnected, reason = "") => {
-		element.className = "state " + (isConnected ? "good" : "warn");
-		element.textContent = isConnected ? "Live" : "Reconnecting. " + reason;
-	};
-	return {element, update};
-}
-
 /**
  * Calls `draw` now and periodically, until the signal aborts.
  * @param {() => void} draw
@@ -490,6 +485,39 @@ export function redraw(draw, intervalMs, signal) {
 	const timer = setInterval(draw, intervalMs);
 	signal.addEventListener("abort", () => clearInterval(timer));
 	draw();
+}
+
+/**
+ * Redraws a live table, and returns the state of its connection. The table
+ * waits while the pointer or the focus is at one of its links, which would
+ * otherwise move away in the middle of a click.
+ * @param {HTMLElement} body contains the table
+ * @param {() => void} draw
+ * @param {number} intervalMs
+ * @param {AbortSignal} signal
+ */
+export function liveTable(body, draw, intervalMs, signal) {
+	const state = make("span");
+	let problem = "Connecting";
+	let isPaused = false;
+	function showState() {
+		const text = problem || (isPaused ? "Paused" : "Live");
+		state.className = "state " + (text === "Live" ? "good" : "warn");
+		state.textContent = text;
+	}
+	redraw(() => {
+		isPaused =
+			body.querySelector(":is(th, td):hover a, a:focus-visible") !== null;
+		showState();
+		if (!isPaused)
+			draw();
+	}, intervalMs, signal);
+	/** @type {(isConnected: boolean, reason?: string) => void} */
+	const onConnection = (isConnected, reason = "") => {
+		problem = isConnected ? "" : "Reconnecting. " + reason;
+		showState();
+	};
+	return {state, onConnection};
 }
 
 /** @type {(ms: number) => string} */

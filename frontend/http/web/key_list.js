@@ -6,6 +6,7 @@ import {duration, make} from "./common.js";
 import {breadcrumbs, button, hrefOf, input, link, listingError, navigate,
 	number, openAfter, openDialog, plural, prefixForm, showLong, showResult,
 	showShort, statusLine} from "./forms.js";
+import {keepPlace, namedRow} from "./list_place.js";
 import {searchKeys} from "./pages.js";
 import {typeName} from "./values.js";
 import {openNewKey} from "./row_dialogs.js";
@@ -18,6 +19,9 @@ import {isOneOfSeveralShards, searchScope} from "./shard_bar.js";
  */
 
 const PAGE_ROWS = 100;
+
+/** The URL of the key that is open. */
+let openHref = "";
 
 /** @type {(count: number) => string} */
 const countKeys = (count) => plural(count, "key");
@@ -35,8 +39,8 @@ function confirmDeletion(route, prefix, count) {
 		isOneOfSeveralShards() ? ", on this shard only" : "",
 		". It cannot be undone.")],
 		action: "Delete " + countKeys(count), isDestructive: true,
-		submit: async () =>
-			showResult(`Deleted ${countKeys(await deletePrefix(db, prefix))}.`),
+		submit: () => deletePrefix(db, prefix).then(
+			(deleted) => showResult(`Deleted ${countKeys(deleted)}.`)),
 		done: () => navigate({...route, key: ""})});
 }
 
@@ -50,22 +54,26 @@ const tagOf = (type, time) => (time ? time + " · " : "") + typeName(type);
 function describeKey(route, {name, type, ttl}) {
 	const rest = !route.search && name.slice(route.prefix.length) || name;
 	if (type === "prefix")
-		return make("li", "", link({...route, prefix: name, key: ""},
-			showShort(rest), make("span", "tag", "›")));
-	const element = link({...route, key: name}, showShort(rest),
-		make("span", "tag", tagOf(type, ttl === undefined ? "" : duration(ttl))));
-	element.ariaCurrent = String(name === route.key);
-	return make("li", "", element);
+		return link({...route, prefix: name, key: ""}, showShort(rest),
+			make("span", "tag", "›"));
+	const element = link({...route, key: name}, showShort(rest), make("span",
+		"tag", tagOf(type, ttl === undefined ? "" : duration(ttl))));
+	element.ariaCurrent = String(element.getAttribute("href") === openHref);
+	return element;
 }
+
+/** @type {() => HTMLElement | null} */
+export const openKeyRow = () =>
+	document.querySelector(".keys [aria-current=true]");
 
 /**
  * Highlights the key that is open.
  * @param {Route} route
  */
 export function markOpenKey(route) {
+	openHref = hrefOf(route);
 	for (const element of document.querySelectorAll(".keys a"))
-		element.ariaCurrent =
-			String(element.getAttribute("href") === hrefOf(route));
+		element.ariaCurrent = String(element.getAttribute("href") === openHref);
 }
 
 /**
@@ -74,8 +82,7 @@ export function markOpenKey(route) {
  * @param {string} [time] until the key expires
  */
 export function tagOpenKey(type, time) {
-	document.querySelector(".keys [aria-current=true] .tag")
-		?.replaceChildren(tagOf(type, time));
+	openKeyRow()?.querySelector(".tag")?.replaceChildren(tagOf(type, time));
 }
 
 /**
@@ -87,9 +94,15 @@ export function tagOpenKey(type, time) {
  */
 function keyLoader(route, list, keys) {
 	const status = statusLine();
-	const more = button("Stop", () => {
+	const more = button("Stop", async () => {
+		const next = list.childElementCount;
 		isStopped = isRunning;
-		return isRunning || load();
+		if (isRunning)
+			return;
+		await load(PAGE_ROWS);
+		if (element.contains(document.activeElement))
+			list.children[next]?.querySelector("a")
+				?.focus({preventScroll: true});
 	});
 	const element = make("div", "row more", status, more);
 	let isRunning = false;
@@ -97,9 +110,11 @@ function keyLoader(route, list, keys) {
 	let examined = 0;
 	const found = () => `${number(list.childElementCount)} found in ` +
 		countKeys(examined);
-	/** Returns true at the end of the keys. */
-	async function loadPage() {
-		const end = list.childElementCount + PAGE_ROWS;
+	/**
+	 * Returns true at the end of the keys.
+	 * @param {number} end the number of rows that the list shall have
+	 */
+	async function loadUpTo(end) {
 		while (list.childElementCount < end && !isStopped) {
 			status.textContent =
 				route.search ? "Searching… " + found() : "Loading…";
@@ -109,15 +124,17 @@ function keyLoader(route, list, keys) {
 			if (typeof value === "number")
 				examined = value;
 			else
-				list.append(describeKey(route, value));
+				list.append(namedRow(value.name, describeKey(route, value)));
 		}
 		return false;
 	}
-	async function load() {
+	/** @param {number} rows */
+	async function load(rows) {
 		isRunning = true;
 		more.textContent = "Stop";
 		try {
-			const isEnd = more.hidden = await loadPage();
+			const isEnd = await loadUpTo(list.childElementCount + rows);
+			more.hidden = isEnd;
 			more.textContent = isStopped ? "Continue" : "Show more";
 			status.textContent = route.search
 				? (isEnd ? "" : "So far ") + found()
@@ -128,8 +145,7 @@ function keyLoader(route, list, keys) {
 		}
 		isRunning = false;
 	}
-	load();
-	return element;
+	return {element, load};
 }
 
 /**
@@ -199,11 +215,13 @@ export function keyList(route, signal) {
 		? searchKeys(db, search, prefix, signal)
 		: listKeys(db, prefix, !route.flat, signal));
 	const forms = [prefixes.element, searchForm(route, prefixes)];
+	const box = make("div", "scroll", list, search ? "" : loader.element);
+	keepPlace(route, box, signal,
+		(rows) => loader.load(Math.max(rows, PAGE_ROWS)));
 	// "Delete prefix" would seem to delete only the matches.
 	if (search)
 		return [...forms, breadcrumbs(route),
-			searchScope(hrefOf({...route, key: ""})), loader,
-			make("div", "scroll", list)];
+			searchScope(hrefOf({...route, key: ""})), loader.element, box];
 	return [...forms, ...prefixActions(route, prefixes, signal),
-		breadcrumbs(route), make("div", "scroll", list, loader)];
+		breadcrumbs(route), box];
 }

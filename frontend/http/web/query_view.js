@@ -130,6 +130,31 @@ function describeIndex(route, {fields, failures}) {
 		keyLink(route, failures.key), ": ", showShort(failures.reason)) : ""];
 }
 
+/**
+ * The buttons that turn the pages. The position is part of the route, so that
+ * the way back from a hit leads to its page.
+ * @param {Route} route
+ */
+function pageButtons(route) {
+	/** @type {(number | undefined)[]} */
+	let targets = [];
+	const buttons = ["Previous", "Next"].map((text, i) => button(text, () => {
+		if (targets[i] !== undefined)
+			navigate({...route, position: targets[i]});
+	}));
+	/** @type {(position: number, count: number) => void} */
+	function update(position, count) {
+		const end = position + PAGE_HITS;
+		targets = [position > 0 ? Math.max(0, position - PAGE_HITS) : undefined,
+			end < count ? end : undefined];
+		buttons.forEach((element, i) => {
+			element.ariaDisabled = String(targets[i] === undefined);
+		});
+	}
+	update(0, 0);
+	return {element: make("div", "turns", ...buttons), update};
+}
+
 /** @type {(route: Route, signal: AbortSignal) => Node[]} */
 export function queryView(route, signal) {
 	const choice = Object.assign(document.createElement("select"),
@@ -140,6 +165,7 @@ export function queryView(route, signal) {
 	const form = make("form", "row", choice, text, make("button", "", "Run"));
 	const [status, results] = [statusLine(), make("div", "hits")];
 	const about = make("div", "fields");
+	const turns = pageButtons(route);
 	/** @type {string[]} */
 	let names = [];
 	/** @type {(error: unknown) => void} */
@@ -151,16 +177,20 @@ export function queryView(route, signal) {
 	async function showPage(index, position) {
 		status.textContent = "Searching…";
 		const {count, hits} = await search(route, index, position, signal);
+		const last = Math.max(0, Math.ceil(count / PAGE_HITS) - 1) * PAGE_HITS;
+		// Documents may have been deleted since the position was chosen.
+		if (position > 0 && position >= count)
+			return showPage(index, last);
 		const end = position + hits.length;
 		status.textContent = plural(count, "document") +
 			(hits.length < count ? `, showing ${position + 1} to ${end}` : "");
-		results.replaceChildren(describeHits(route, index, hits), end < count
-			? button("Next", () => showPage(index, end).catch(fail)) : "");
+		turns.update(position, count);
+		results.replaceChildren(describeHits(route, index, hits));
 	}
 	form.addEventListener("submit", (event) => {
 		event.preventDefault();
 		navigate({...route, index: names[choice.selectedIndex] ?? route.index,
-			search: fromText(text.value)});
+			search: fromText(text.value), position: 0});
 	});
 	get("indexes", {db: route.db}, signal).then(async ({indexes}) => {
 		names = indexes.map((/** @type {Json} */ row) => bytesOf(row, "name"));
@@ -174,7 +204,8 @@ export function queryView(route, signal) {
 		const index =
 			await readIndex(route.db, route.index || names[0], signal);
 		about.replaceChildren(...describeIndex(route, index));
-		await showPage(index, 0);
+		await showPage(index, route.position ?? 0);
 	}).catch(fail);
-	return [make("section", "wide", form, about, status, results)];
+	return [make("section", "wide", form,
+		make("div", "row", status, turns.element), about, results)];
 }
