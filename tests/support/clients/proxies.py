@@ -40,11 +40,12 @@ http {
   uwsgi_temp_path %(folder)s/uwsgi;
   scgi_temp_path %(folder)s/scgi;
   server {
-    listen 127.0.0.1:%(port)d;
+    listen 127.0.0.1:%(port)d%(tls)s;
     %(lines)s
   }
 }
 """
+NGINX_TLS = " ssl; ssl_certificate %s; ssl_certificate_key %s"
 
 HAPROXY = """
 defaults
@@ -81,9 +82,10 @@ PROXIES = {
 
 
 class Proxy:
-    """A process with a folder and a port of its own, which go with the test."""
+    """A process with a folder and a port of its own, which go with the test.
+    With an authority, nginx serves TLS with the certificate "localhost"."""
 
-    def __init__(self, test, program, node, lines):
+    def __init__(self, test, program, node, lines, authority=None):
         settings, arguments = PROXIES[os.path.basename(program)]
         folder = tempfile.mkdtemp(prefix="kvstore-test-")
         test.addCleanup(shutil.rmtree, folder, True)
@@ -92,7 +94,10 @@ class Proxy:
             os.path.basename(program), "nginx"), lines)
         with open(os.path.join(folder, "users"), "w") as file:
             file.write("%s:{PLAIN}%s\n" % (USER, SECRET))
-        words = {"folder": folder, "port": self.port,
+        tls = "" if authority is None else NGINX_TLS % (
+            authority.path("localhost", "pem"),
+            authority.path("localhost", "key"))
+        words = {"folder": folder, "port": self.port, "tls": tls,
                  "lines": lines.replace(
                      "/etc/nginx/kvstore.users", folder + "/users").replace(
                          ":8080", ":%d" % node.address("http")[1]),
