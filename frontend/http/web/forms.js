@@ -336,6 +336,23 @@ const openLateOutcome = (title, state) => openDialog({title, content: [
 		"cancelled."), state]});
 
 /**
+ * A double click, or an Enter key that is held, must not answer a Confirmation.
+ * @param {HTMLElement} form
+ * @param {HTMLElement} confirm its button
+ */
+function ignoreRepeats(form, confirm) {
+	confirm.addEventListener("click", (event) => {
+		if (event.detail > 1)
+			event.preventDefault();
+	});
+	form.addEventListener("keydown", (event) => {
+		if (event.repeat && event.key === "Enter" &&
+			!(event.target instanceof HTMLTextAreaElement))
+			event.preventDefault();
+	});
+}
+
+/**
  * Opens a modal form. It closes when `submit` succeeds, and then calls `done`,
  * unless the user has gone elsewhere. Otherwise it shows the error, and keeps
  * the input. If it is closed earlier, another dialog shows the outcome. Without
@@ -356,11 +373,7 @@ export function openDialog(
 		make("div", "actions",
 			button(action ? "Cancel" : "Close", () => dialog.close()),
 			action ? confirm : ""));
-	// The second click of a double click must not answer a Confirmation.
-	confirm.addEventListener("click", (event) => {
-		if (event.detail > 1)
-			event.preventDefault();
-	});
+	ignoreRepeats(form, confirm);
 	// A button that is really disabled would lose the focus.
 	const isBusy = () => confirm.ariaDisabled === "true";
 	/** @type {HTMLDialogElement | undefined} */

@@ -153,7 +153,7 @@ export function overwriteConfirmation(type, row) {
 	const last = row.length - 1;
 	const noun = FORMS[type].labels[last].toLowerCase();
 	return new Confirmation("Nothing was written: another client has changed " +
-		`this ${noun}. Your text is kept above.`, "Save anyway",
+		`this ${noun}.`, "Save anyway",
 	showValue("Current " + noun, row[last]));
 }
 
