@@ -38,6 +38,8 @@ let shownHref = "";
 /** @type {Map<string, Route>} what each view showed last */
 const lastRoutes = new Map();
 let isLoggedIn = false;
+/** @type {HTMLDialogElement | null} was open when the login ended */
+let suspendedDialog = null;
 
 /** @returns {Route} */
 function currentRoute() {
@@ -122,7 +124,26 @@ function reload() {
 
 /** A dialog belongs to the view that has opened it. */
 function closeDialogs() {
+	suspendedDialog = null;
 	document.querySelectorAll("dialog").forEach((dialog) => dialog.close());
+}
+
+/** Takes the open dialog off the page, with what the user has typed. */
+function suspendDialog() {
+	suspendedDialog = document.querySelector("dialog[open]");
+	suspendedDialog?.remove();
+}
+
+/** The dialog's own view is gone, so the new one reloads after its write. */
+function resumeDialog() {
+	const dialog = suspendedDialog;
+	if (dialog === null)
+		return;
+	suspendedDialog = null;
+	dialog.removeAttribute("open");
+	dialog.addEventListener("close", reload);
+	document.body.append(dialog);
+	dialog.showModal();
 }
 
 /** @param {boolean} isShown */
@@ -137,7 +158,7 @@ function askForLogin() {
 	logOut();
 	isLoggedIn = false;
 	closeView();
-	closeDialogs();
+	suspendDialog();
 	showLogin(true);
 	inputAt("secret").focus();
 }
@@ -165,6 +186,7 @@ async function submitLogin(event) {
 	showLogin(false);
 	showShards();
 	reload();
+	resumeDialog();
 }
 
 denials.addEventListener("401", askForLogin);
