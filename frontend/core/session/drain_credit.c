@@ -1,7 +1,5 @@
 #include "frontend/core/session/drain_credit.h"
 
-#include <string.h>
-
 #include "common/base/arithmetic.h"
 #include "common/engine/command/growth.h"
 #include "common/os/clock.h"
@@ -18,9 +16,6 @@
 #define JOB_GROWTH_BYTES 128u
 
 #define RECORD_BYTES_MAX 4096u
-
-/* Sidekiq adds this member to the JSON of a job when it fails. */
-#define RETRY_MARK "\"retry_count\":"
 
 static bool
 is_mutation_of(const struct command *command, enum value_type type)
@@ -132,8 +127,7 @@ pay_for_shape(
 		    pop_ledger_spend(ledger, change->database, record_bytes);
 	case SHAPE_MEMBER:
 		/* A job can run for longer than the ledger keeps its pop. */
-		return memmem(write->request.data, write->request.size,
-			   RETRY_MARK, strlen(RETRY_MARK)) != NULL;
+		return write->has_failed_job;
 	case SHAPE_OTHER:
 		break;
 	}

@@ -29,6 +29,7 @@ struct drain_write {
 	struct batch_cursor commands;
 	struct script_change change;
 	struct slice request; /* contains the arguments of its commands */
+	bool has_failed_job; /* among them; known only for SHAPE_MEMBER */
 	uint64_t *taken_bytes; /* by the client's last script; a push uses it */
 	bool *is_paid; /* so that a retry after a conflict does not pay again */
 };

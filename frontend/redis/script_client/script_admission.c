@@ -1,6 +1,10 @@
 #include "frontend/redis/script_client/script_admission.h"
 
+#include <jansson.h>
+
 #include "common/base/arithmetic.h"
+#include "common/base/check.h"
+#include "common/codec/append.h"
 #include "common/engine/command/follow_up.h"
 #include "common/engine/command/growth.h"
 #include "common/loop/loop.h"
@@ -9,6 +13,45 @@
 #include "common/engine/reader/write_status.h"
 #include "frontend/core/worker/front.h"
 #include "frontend/redis/server/resp_state.h"
+
+/* Sidekiq adds this member to the JSON of a job when it fails. */
+#define RETRY_MEMBER "retry_count"
+
+/* Parsing more would hold up the other clients. */
+#define JOB_BYTES_MAX (1u << 20)
+
+/* The same name among a job's arguments does not count. */
+static bool
+is_failed_job(struct slice word)
+{
+	json_t *job;
+	bool is_failed;
+
+	if (word.size > JOB_BYTES_MAX ||
+	    memmem(word.data, word.size, RETRY_MEMBER, strlen(RETRY_MEMBER)) ==
+		NULL)
+		return false;
+	job = json_loadb((const char *)word.data, word.size,
+	    JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+	is_failed = json_object_get(job, RETRY_MEMBER) != NULL;
+	json_decref(job);
+	return is_failed;
+}
+
+static bool
+has_failed_job(struct slice bytes)
+{
+	struct script_request request;
+	struct slice word;
+	uint32_t count;
+
+	CHECK(script_request_next(&bytes, &request));
+	while (request.is_multi && u32_take(&request.text, &count))
+		while (count-- > 0 && sized_take(&request.text, &word))
+			if (is_failed_job(word))
+				return true;
+	return false;
+}
 
 /* Returns false unless there is one call, and its worker has measured it. */
 static bool
@@ -21,8 +64,12 @@ find_drain_write(const struct script_calls *calls, struct batch_cursor commands,
 	    .request = buffer_slice(&call->request),
 	    .taken_bytes = &call->resp->scripts.taken_bytes,
 	    .is_paid = &call->is_paid};
-	return TAILQ_NEXT(call, link) == NULL &&
-	    script_change_find(buffer_slice(&call->notes), &out->change);
+	if (TAILQ_NEXT(call, link) != NULL ||
+	    !script_change_find(buffer_slice(&call->notes), &out->change))
+		return false;
+	out->has_failed_job =
+	    out->change.shape == SHAPE_MEMBER && has_failed_job(out->request);
+	return true;
 }
 
 enum admission
