@@ -516,7 +516,7 @@ admit_to_open(struct write_quota *quota, const struct quota_request *request,
 		return WRITE_ADMITTED;
 	/* An MSET that seems too large may only replace existing values. */
 	if (is_coarse(request, demand, room_bytes) ||
-	    exceeds_cache(quota, demand, demand->effect.largest_bytes) ||
+	    exceeds_cache(quota, demand, demand->effect.bytes) ||
 	    is_too_large(request, demand, find_free_bytes(quota, demand)))
 		estimate_demand(quota, request, demand, true);
 	/* The client's own writes may still create the source. */
@@ -654,7 +654,7 @@ write_quota_admit_evaluated(struct write_quota *quota,
 		return WRITE_ADMITTED;
 	/* The largest command decides how far the request may pass a limit. */
 	if (is_coarse(&request, demand, 0) ||
-	    exceeds_cache(quota, demand, demand->effect.largest_bytes))
+	    exceeds_cache(quota, demand, demand->effect.bytes))
 		estimate_demand(quota, &request, demand, true);
 	demand->effect.bytes =
 	    u64_excess(write->change.grown_bytes, write->change.freed_bytes);
