@@ -150,22 +150,16 @@ mark_members(const struct place *place, unsigned number, const json_t *record,
 	}
 }
 
-enum status
-survey_sets_find_members(const struct place *place, uint64_t timeout_ms,
+/* `root` is the place's path, and is cut to that of its parent. */
+static enum status
+find_members_beside(const struct place *place, char *root, uint64_t timeout_ms,
     bool *is_member, struct error *err)
 {
 	struct backup_sets sets;
-	char root[PATH_MAX];
 	enum status status;
 	size_t root_size;
-	unsigned number;
+	unsigned number = survey_url_shard(root, &root_size);
 
-	if (s3_is_url(place->url))
-		snprintf(root, sizeof(root), "%s", place->url);
-	else if (realpath(place->url, root) == NULL)
-		return error_set_errno(
-		    err, errno, "resolve %.150s", place->url);
-	number = survey_url_shard(root, &root_size);
 	if (number == 0 || strchr(root + root_size + 1, '/') != NULL)
 		return STATUS_OK;
 	root[root_size] = '\0';
@@ -186,4 +180,27 @@ survey_sets_find_members(const struct place *place, uint64_t timeout_ms,
 	}
 	backup_sets_close(&sets);
 	return status;
+}
+
+enum status
+survey_sets_find_members(const struct place *place, uint64_t timeout_ms,
+    bool *is_member, struct error *err)
+{
+	const bool is_relative = !s3_is_url(place->url) && place->url[0] != '/';
+	char path[PATH_MAX];
+
+	/* The folder shard-N may be a link, or the target of one. */
+	snprintf(
+	    path, sizeof(path), "%s%s", is_relative ? "./" : "", place->url);
+	while (strlen(path) > 1 && path_ends_with(path, "/"))
+		path[strlen(path) - 1] = '\0';
+	if (find_members_beside(place, path, timeout_ms, is_member, err) !=
+	    STATUS_OK)
+		return err->code;
+	if (s3_is_url(place->url))
+		return STATUS_OK;
+	if (realpath(place->url, path) == NULL)
+		return error_set_errno(
+		    err, errno, "resolve %.150s", place->url);
+	return find_members_beside(place, path, timeout_ms, is_member, err);
 }
