@@ -244,21 +244,24 @@ may_follow_export(const char *store, const struct source *source)
 		source->created_ns + NS_PER_SECOND > mark_ns);
 }
 
-/* A copy of the whole volume can give the last save a new time too. */
+/*
+ * Returns true if the RDB file was written after this time. A copy of the whole
+ * volume does not count, although it gives the file a new time too.
+ */
 static bool
-is_put_back(const struct volume *volume, const struct save_state *last)
+is_put_back(const struct volume *volume, int64_t after_ns)
 {
 	uint64_t birth_ns = volume->record->birth_ns;
 
 	return volume->sources[SOURCE_RDB].modified_ns / NS_PER_MS >
-	    (int64_t)last->file_ms &&
+	    after_ns / NS_PER_MS &&
 	    birth_ns != 0 &&
 	    birth_ns == store_record_find_birth_ns(volume->store);
 }
 
 /*
- * Returns true if the last save was replaced by an older RDB file, or by a copy
- * of itself: a restore.
+ * Returns true for a restore: the RDB file is older than the last save, or is a
+ * new copy of that save, or of one that precedes the store.
  */
 static bool
 is_restored(const struct volume *volume)
@@ -267,13 +270,17 @@ is_restored(const struct volume *volume)
 	const struct config *config = &volume->translation->config;
 	uint64_t created_s = (uint64_t)(rdb->created_ns / NS_PER_SECOND);
 	struct save_state last = save_state_read(volume->store, volume->store);
+	int64_t birth_ns = (int64_t)volume->record->birth_ns;
 
 	/* The variable may make the saver write another file. */
 	return config->values[CONFIG_RDB_FILE].origin == CONFIG_FROM_DEFAULT &&
 	    rdb->stamp != volume->record->sources[SOURCE_RDB].stamp &&
 	    rdb->created_ns > 0 &&
 	    (created_s < last.created_s ||
-		(created_s == last.created_s && is_put_back(volume, &last)));
+		(created_s == last.created_s &&
+		    is_put_back(volume, (int64_t)last.file_ms * NS_PER_MS)) ||
+		(rdb->created_ns + NS_PER_SECOND <= birth_ns &&
+		    is_put_back(volume, birth_ns)));
 }
 
 /* Returns true if the source may have writes that the store lacks. */
