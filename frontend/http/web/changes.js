@@ -1,6 +1,6 @@
 // Shows the changes to the keys with a prefix as they happen.
 
-import {bytesOf, follow, withPrefix} from "./api.js";
+import {bytesOf, denials, follow, withPrefix} from "./api.js";
 import {make, table} from "./common.js";
 import {button, errorMessage, link, liveTable, prefixForm, redraw, showShort,
 	timeOfDay} from "./forms.js";
@@ -10,10 +10,21 @@ import {DOCUMENT, decodeEntry, parseJson, typeName} from "./values.js";
  * @typedef {import("./api.js").Json} Json
  * @typedef {import("./forms.js").Route} Route
  * @typedef {{event: Json, atMs: number, cells?: (Node | string)[]}} Change
+ * @typedef {{path: string, changes: Change[], count: number, cursor: string}}
+ *     Log
  */
 
 const ROWS_MAX = 100;
 const DRAW_MS = 250;
+
+/** @type {(path: string) => Log} */
+const newLog = (path) => ({path, changes: [], count: 0, cursor: ""});
+
+/** The last watch continues when the user returns to it. */
+let lastLog = newLog("");
+denials.addEventListener("401", () => {
+	lastLog = newLog("");
+});
 
 /** @param {Json} event */
 function describeValue(event) {
@@ -50,11 +61,10 @@ function describeChange(route, {event, atMs}) {
 export function changesView(route, signal) {
 	const total = make("span", "note");
 	const body = make("div", "changes", make("p", "note", "No changes yet."));
-	/** @type {Change[]} */
-	const changes = [];
-	let count = 0;
+	const path = withPrefix("watch", route.db, route.prefix);
+	const log = lastLog = lastLog.path === path ? lastLog : newLog(path);
+	const {changes} = log;
 	let drawnCount = 0;
-	let cursor = "";
 	let isPaused = false;
 	const pause = button("Pause", () => {
 		isPaused = !isPaused;
@@ -64,30 +74,28 @@ export function changesView(route, signal) {
 	/** @param {string} line */
 	function onLine(line) {
 		const event = parseJson(line);
-		cursor = event.place ?? cursor;
+		log.cursor = event.place ?? log.cursor;
 		if (event.event === "place" || event.event === "stale")
 			return;
-		count++;
+		log.count++;
 		if (changes.unshift({event, atMs: Date.now()}) > ROWS_MAX)
 			changes.pop();
 	}
 
 	redraw(() => {
-		total.textContent = count === 0 ? ""
-			: count.toLocaleString("en") + " received";
+		total.textContent = log.count === 0 ? ""
+			: log.count.toLocaleString("en") + " received";
 	}, DRAW_MS, signal);
 	const {state, onConnection} = liveTable(body, () => {
-		if (isPaused || count === drawnCount)
+		if (isPaused || log.count === drawnCount)
 			return;
-		drawnCount = count;
-		body.replaceChildren(table(["Time", "Command", "Key", "Value"],
+		drawnCount = log.count;
+		body.replaceChildren(table(["Received", "Command", "Key", "Value"],
 			changes.map((change) => change.cells =
 				change.cells ?? describeChange(route, change))));
 	}, DRAW_MS, signal);
 	const bar = make("div", "row", state, total, pause);
-	follow(
-		() => withPrefix("watch", route.db, route.prefix) + "&after=" + cursor,
-		signal, onLine, onConnection)
+	follow(() => path + "&after=" + log.cursor, signal, onLine, onConnection)
 		.catch((error) => bar.replaceWith(errorMessage(error)));
 	return [make("section", "", prefixForm(route, "Watch").element, bar, body)];
 }

@@ -1,6 +1,6 @@
 // Shows the elements of a collection page by page, and edits them.
 
-import {isConflict} from "./api.js";
+import {ApiError, isConflict} from "./api.js";
 import {fromText} from "./bytes.js";
 import {bytes, make, table} from "./common.js";
 import {addElement, currentRow, removeElement, replaceElement}
@@ -46,19 +46,29 @@ function confirmRemoval({route: {db, key}, commit}, type, shown) {
 }
 
 /**
- * After a conflict, the next attempt replaces the value that the dialog shows.
+ * After a conflict, the next attempt replaces the value that the dialog shows,
+ * or adds the element if it is gone.
  * @param {View} view
  * @param {string} type
  * @param {Shown} shown
  */
 function openEditor({route: {db, key}, commit}, type, shown) {
 	const collection = {db, key, type};
+	const {noun} = FORMS[type];
+	/** @type {Shown | null} */
 	let old = shown;
 	editRow(type, shown.row, async (row) => {
+		if (old === null)
+			return commit(addElement(collection, row), `The ${noun} was added.`);
 		try {
 			await commit(replaceElement(collection, old, row),
-				`The ${FORMS[type].noun} was saved.`);
+				`The ${noun} was saved.`);
 		} catch (error) {
+			if (error instanceof ApiError && error.status === 404) {
+				old = null;
+				throw new Confirmation(error.message,
+					type === "list" ? "Append it" : "Add it again");
+			}
 			const current = isConflict(error) &&
 				await currentRow(collection, old.row[0]).catch(() => null);
 			if (!current)
@@ -141,7 +151,7 @@ export function elementView(view, type) {
 		(row) => view.commit(addElement({db, key, type}, row),
 			`The ${noun} was added.`)));
 	const pager = new Pager({route: "elements", query: {db, key, refs: true},
-		signal, emptyText: "No elements.", hasIds: type === "stream",
+		type, signal, emptyText: "No elements.", hasIds: type === "stream",
 		describe: (page) => describePage(view, page),
 		onPage: ({head}) => view.onHead(head)});
 	let timer = 0;

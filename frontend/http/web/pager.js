@@ -12,6 +12,7 @@ import {readPage} from "./pages.js";
  * @typedef {object} PagerOptions
  * @property {string} route of the HTTP API
  * @property {Query} query
+ * @property {string} [type] of the key; another type makes it another list
  * @property {string} emptyText
  * @property {boolean} [hasIds] whether "Go to" also accepts a stream ID
  * @property {(page: Page) => HTMLElement} describe
@@ -30,13 +31,18 @@ const TURNS = {
 	Last: ({after}) => after === null ? null : {reverse: true},
 };
 
+/** @type {Map<string, Query>} where the last page of each list began */
+const starts = new Map();
+
 export class Pager {
 	/** @param {PagerOptions} options */
 	constructor(options) {
 		this.options = options;
 		this.query = options.query;
+		this.listId =
+			JSON.stringify([options.route, options.query, options.type]);
 		/** @type {Query} */
-		this.start = {};
+		this.start = starts.get(this.listId) ?? {};
 		/** @type {Page | null} */
 		this.page = null;
 		this.isEstimate = false;
@@ -175,6 +181,7 @@ export class Pager {
 		this.locate(page, start);
 		this.page = page;
 		this.start = start;
+		starts.set(this.listId, this.query.contains ? {} : start);
 		this.status.textContent = this.query.contains
 			? `${isStopped ? "Stopped. " : ""}${items.length} found`
 			: `${this.isEstimate ? "About " : ""}${number(page.first + 1)}–` +

@@ -2,7 +2,7 @@
 
 import {isConflict, newestOnly, read, write} from "./api.js";
 import {bytes, make} from "./common.js";
-import {Confirmation, button, showValue} from "./forms.js";
+import {Confirmation, button, openAfter, showValue} from "./forms.js";
 import {EDIT_BYTES_MAX, FORMS, editRow, overwriteConfirmation}
 	from "./row_dialogs.js";
 import {DOCUMENT, changeValue, createKey, parseEntry} from "./values.js";
@@ -51,21 +51,25 @@ function openEditor({route: {db, key}, commit}, shown) {
 export function valueView(view, type) {
 	const {route: {db, key}, signal} = view;
 	const body = make("div");
-	const action = make("div");
 	const nextLoad = newestOnly(signal);
+	/** @type {Promise<Entry | null>} */
+	let reading = Promise.resolve(null);
+	// The button is there from the start, so that its neighbours do not move.
+	const edit = button("Edit", () => openAfter("Edit", reading, signal,
+		(entry) => entry?.type === type && !edit.hasAttribute("disabled") &&
+			openEditor(view, entry)));
 	async function load() {
-		const entry = parseEntry(await read(db, key, nextLoad()), Date.now());
+		reading = read(db, key, nextLoad())
+			.then((text) => parseEntry(text, Date.now()));
+		const entry = await reading;
 		if (entry?.type !== type)
 			return view.reload();
 		const [[value]] = entry.rows;
-		const edit = button("Edit", () => openEditor(view, entry));
-		if (value.length > EDIT_BYTES_MAX) {
-			edit.toggleAttribute("disabled", true);
-			edit.title = "The console edits up to " + bytes(EDIT_BYTES_MAX);
-		}
-		action.replaceChildren(edit);
+		edit.title = edit.toggleAttribute("disabled",
+			value.length > EDIT_BYTES_MAX)
+			? "The console edits up to " + bytes(EDIT_BYTES_MAX) : "";
 		body.replaceChildren(
 			showValue(FORMS[type].labels[0], value, type === DOCUMENT));
 	}
-	return {elements: [body], load, action};
+	return {elements: [body], load, action: edit};
 }
