@@ -59,7 +59,8 @@ function openEditor({route: {db, key}, commit}, type, shown) {
 	let old = shown;
 	editRow(type, shown.row, async (row) => {
 		if (old === null)
-			return commit(addElement(collection, row), `The ${noun} was added.`);
+			return commit(addElement(collection, row),
+				`The ${noun} was added.`);
 		try {
 			await commit(replaceElement(collection, old, row),
 				`The ${noun} was saved.`);
