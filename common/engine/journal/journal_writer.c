@@ -5,6 +5,7 @@
 #include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/base/failure_timeout.h"
+#include "common/base/sync_point.h"
 #include "common/engine/journal/journal_work.h"
 #include "common/os/clock.h"
 
@@ -256,6 +257,7 @@ journal_writer_sync(struct journal_writer *writer, struct error *err)
 	 */
 	if (writer->mapping != NULL)
 		file_leave_pages(writer->mapping, (size_t)writer->end);
+	sync_point("journal_sync");
 	if (file_sync(writer->file, err) != STATUS_OK)
 		return err->code;
 	log_if_slow(writer, begun_ms);
