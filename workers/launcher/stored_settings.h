@@ -4,7 +4,7 @@
  *
  * They are written before the node serves clients, so a changed password takes
  * effect at once, and the old one is never accepted again. The store's record
- * tells a later start which events and denials to remove with their option.
+ * lists the events and denials, so that they are removed with their option.
  */
 #ifndef WORKERS_LAUNCHER_STORED_SETTINGS_H
 #define WORKERS_LAUNCHER_STORED_SETTINGS_H
