@@ -27,6 +27,7 @@ WEB_FILE(web_list_place_js, WEB "list_place.js")
 WEB_FILE(web_pager_js, WEB "pager.js")
 WEB_FILE(web_pages_js, WEB "pages.js")
 WEB_FILE(web_query_view_js, WEB "query_view.js")
+WEB_FILE(web_recent_map_js, WEB "recent_map.js")
 WEB_FILE(web_row_dialogs_js, WEB "row_dialogs.js")
 WEB_FILE(web_shard_bar_js, WEB "shard_bar.js")
 WEB_FILE(web_size_view_js, WEB "size_view.js")
@@ -60,6 +61,7 @@ static const struct {
     {"pager.js", WEB_JAVASCRIPT, web_pager_js},
     {"pages.js", WEB_JAVASCRIPT, web_pages_js},
     {"query_view.js", WEB_JAVASCRIPT, web_query_view_js},
+    {"recent_map.js", WEB_JAVASCRIPT, web_recent_map_js},
     {"row_dialogs.js", WEB_JAVASCRIPT, web_row_dialogs_js},
     {"shard_bar.js", WEB_JAVASCRIPT, web_shard_bar_js},
     {"size_view.js", WEB_JAVASCRIPT, web_size_view_js},

@@ -4,6 +4,7 @@
 import {make} from "./common.js";
 import {isFocusParked} from "./focus.js";
 import {hrefOf} from "./forms.js";
+import {RecentMap} from "./recent_map.js";
 
 /**
  * @typedef {import("./bytes.js").Bytes} Bytes
@@ -11,8 +12,8 @@ import {hrefOf} from "./forms.js";
  *     `name` is the key or prefix that was opened last
  */
 
-/** @type {Map<string, Place>} by the list's URL */
-const places = new Map();
+/** @type {RecentMap<Place>} by the list's URL */
+const places = new RecentMap();
 
 /**
  * @param {Bytes} name

@@ -4,6 +4,7 @@ import {ApiError, newestOnly} from "./api.js";
 import {make} from "./common.js";
 import {button, errorMessage, input, number, statusLine} from "./forms.js";
 import {readPage} from "./pages.js";
+import {RecentMap} from "./recent_map.js";
 
 /**
  * @typedef {import("./api.js").Query} Query
@@ -31,8 +32,8 @@ const TURNS = {
 	Last: ({after}) => after === null ? null : {reverse: true},
 };
 
-/** @type {Map<string, Query>} where the last page of each list began */
-const starts = new Map();
+/** @type {RecentMap<Query>} where the last page of each list began */
+const starts = new RecentMap();
 
 export class Pager {
 	/** @param {PagerOptions} options */
