@@ -16,21 +16,26 @@
 
 /* Sidekiq adds this member to the JSON of a job when it fails. */
 #define RETRY_MEMBER "retry_count"
+#define RETRY_MEMBER_TEXT "\"" RETRY_MEMBER "\":"
 
 /* Parsing more would hold up the other clients. */
-#define JOB_BYTES_MAX (1u << 20)
+#define PARSED_BYTES_MAX (1u << 20)
 
-/* The same name among a job's arguments does not count. */
+/*
+ * The same name among a job's arguments does not count. In a job that is too
+ * large to parse it does, because a refusal would lose the job.
+ */
 static bool
 is_failed_job(struct slice word)
 {
 	json_t *job;
 	bool is_failed;
 
-	if (word.size > JOB_BYTES_MAX ||
-	    memmem(word.data, word.size, RETRY_MEMBER, strlen(RETRY_MEMBER)) ==
-		NULL)
+	if (memmem(word.data, word.size, RETRY_MEMBER_TEXT,
+		strlen(RETRY_MEMBER_TEXT)) == NULL)
 		return false;
+	if (word.size > PARSED_BYTES_MAX)
+		return true;
 	job = json_loadb((const char *)word.data, word.size,
 	    JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
 	is_failed = json_object_get(job, RETRY_MEMBER) != NULL;
