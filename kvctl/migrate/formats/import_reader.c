@@ -474,7 +474,8 @@ read_text(struct import_reader *reader, struct error *err)
 		    memchr(in->data + in->end - got, '\n', got) == NULL;
 		/* From a pipe it may come slowly. */
 	} while (!reader->is_whole &&
-	    (is_long || buffer_size(in) < BEGINNING_BYTES));
+	    (is_long ||
+		(!reader->is_begun && buffer_size(in) < BEGINNING_BYTES)));
 	if (!reader->is_begun && begin(reader, err) != STATUS_OK)
 		return err->code;
 	if (reader->decoder != NULL)
