@@ -38,5 +38,9 @@ checksum32(struct slice bytes, uint64_t seed)
 uint64_t
 checksum64(struct slice bytes, uint64_t seed)
 {
+#if defined(__x86_64__)
+	if (bytes.size > NARROW_BYTES_MAX && __builtin_cpu_supports("avx2"))
+		return checksum64_wide(bytes, seed);
+#endif
 	return XXH3_64bits_withSeed(bytes.data, bytes.size, seed);
 }

@@ -12,3 +12,9 @@ hash64_wide(struct slice bytes)
 {
 	return XXH3_64bits(bytes.data, bytes.size);
 }
+
+uint64_t
+checksum64_wide(struct slice bytes, uint64_t seed)
+{
+	return XXH3_64bits_withSeed(bytes.data, bytes.size, seed);
+}

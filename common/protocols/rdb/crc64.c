@@ -42,6 +42,7 @@ crc64_add(uint64_t sum, struct slice bytes)
 		uint64_t eight = sum ^ u64_load(at);
 
 		sum = 0;
+#pragma GCC unroll 8
 		for (unsigned i = 0; i < 8; i++)
 			sum ^= tables[7 - i][eight >> (8 * i) & 0xff];
 	}

@@ -1,3 +1,6 @@
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 #include <stdio.h>
 
 #include "common/base/rng.h"
@@ -65,6 +68,23 @@ hashes_are_those_of_xxh3(void)
 	    checksum32(slice_of("a", 1), 1), checksum32(slice_of("a", 1), 2));
 }
 
+/* Long inputs use other instructions than those of a plain build of xxHash. */
+static void
+hashes_of_every_size_agree_with_the_library(void)
+{
+	uint8_t bytes[2500];
+
+	for (size_t size = 0; size < sizeof(bytes); size++) {
+		const struct slice input = slice_of(bytes, size);
+		uint64_t hash = XXH3_64bits(bytes, size);
+
+		CU_ASSERT_EQUAL_FATAL(hash64(input), hash);
+		CU_ASSERT_EQUAL_FATAL(checksum64(input, hash),
+		    XXH3_64bits_withSeed(bytes, size, hash));
+		bytes[size] = (uint8_t)hash;
+	}
+}
+
 int
 main(int argc, char **argv)
 {
@@ -73,6 +93,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(varints_that_are_too_long_are_refused),
 	    SUITE_CASE(takes_refuse_short_input_and_leave_it),
 	    SUITE_CASE(hashes_are_those_of_xxh3),
+	    SUITE_CASE(hashes_of_every_size_agree_with_the_library),
 	};
 
 	return suite_run("integer", cases, SUITE_COUNT(cases), argc, argv);
