@@ -2,14 +2,15 @@
 #include "frontend/redis/commands/sorted_sets/resp_geo.h"
 
 #include <math.h>
-#include <stdio.h>
 
+#include "common/codec/real.h"
 #include "frontend/redis/commands/collections/resp_elements.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/collections/resp_scores.h"
 #include "common/protocols/resp/resp_writer.h"
 
-#define COORDINATE_BYTES_MAX 64
+#define COORDINATE_DECIMALS 17
+#define DISTANCE_DECIMALS 4
 
 bool
 resp_take_place(struct resp_call *call, uint32_t index, struct geo_point *out)
@@ -44,18 +45,18 @@ resp_take_unit(struct resp_call *call, uint32_t index, double *out)
 void
 resp_write_distance(struct buffer *out, double distance)
 {
-	char text[COORDINATE_BYTES_MAX];
+	char text[REAL_BYTES_MAX];
+	size_t size = real_format_fixed(distance, DISTANCE_DECIMALS, text);
 
-	snprintf(text, sizeof(text), "%.4f", distance);
-	resp_write_bulk_string(out, text);
+	resp_write_bulk(out, slice_of(text, size));
 }
 
 /* All digits, without zeroes at the end. */
 static void
 write_coordinate(struct resp_call *call, double degrees)
 {
-	char text[COORDINATE_BYTES_MAX];
-	size_t size = (size_t)snprintf(text, sizeof(text), "%.17f", degrees);
+	char text[REAL_BYTES_MAX];
+	size_t size = real_format_fixed(degrees, COORDINATE_DECIMALS, text);
 
 	while (text[size - 1] == '0')
 		size--;
