@@ -144,6 +144,35 @@ choose_child(struct tree_step *step, struct slice key, bool is_prefix,
 	return true;
 }
 
+/*
+ * Returns a leaf's elements from one that does not follow the key on. Adds the
+ * others to *rank.
+ */
+static inline struct slice
+skip_in_leaf(const struct tree *tree, const struct tree_node *leaf,
+    struct slice key, bool is_prefix, uint64_t *rank)
+{
+	const struct tree_item *item = leaf->items;
+	uint32_t left;
+
+	if (item == NULL)
+		return leaf->row;
+	/* The trailer is no record. */
+	left = leaf->count - (*rank + leaf->count >= tree->count);
+	for (; left > 1; left -= left / 2) {
+		struct slice rest =
+		    text_behind(leaf->row, item[left / 2].offset);
+		struct element element;
+
+		if (element_take(&rest, VALUE_STREAM, &element) &&
+		    (!tree_is_record(&element) ||
+			compare_record(element.value, key, is_prefix) <= 0))
+			item += left / 2;
+	}
+	*rank += item->rank;
+	return text_behind(leaf->row, item->offset);
+}
+
 static inline enum status
 search_leaf(const struct tree *tree, struct slice key, bool is_prefix,
     struct record_position *position, struct error *err)
@@ -211,7 +240,7 @@ search_tree(const struct tree *tree, struct slice key, bool is_prefix,
 		path->limit = (struct element){.value = limit};
 	}
 	out->rank = out->first;
-	out->rest = node.row;
+	out->rest = skip_in_leaf(tree, &node, key, is_prefix, &out->rank);
 	return search_leaf(tree, key, is_prefix, out, err);
 }
 
