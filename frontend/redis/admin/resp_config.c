@@ -278,12 +278,12 @@ is_wanted(
 
 	for (uint32_t i = 2; i < call->count; i++) {
 		*name = call->arguments[i];
-		if (resp_is_word(*name, parameter))
-			return true;
 		/* Most parameters differ from a name in their first letter. */
 		if (name->size > 0 && isalpha(name->data[0]) &&
 		    tolower(name->data[0]) != parameter[0])
 			continue;
+		if (resp_is_word(*name, parameter))
+			return true;
 		resp_lower(*name, pattern, sizeof(pattern));
 		*name = slice_of_string(parameter);
 		if (glob_matches(slice_of_string(pattern), *name))
@@ -297,12 +297,13 @@ static size_t
 write_tuning(struct resp_call *call, const struct tuning_parameter *parameter,
     const char *spelling, struct buffer *pairs)
 {
-	int64_t value = tuning_get(&resp_server_of(call)->tuning, parameter);
 	char digits[DECIMAL_BYTES_MAX];
 	struct slice name;
+	int64_t value;
 
 	if (spelling == NULL || !is_wanted(call, spelling, &name))
 		return 0;
+	value = tuning_get(&resp_server_of(call)->tuning, parameter);
 	resp_write_bulk(pairs, name);
 	if (parameter->type == TUNING_FLAG)
 		resp_write_bulk_string(pairs, value != 0 ? "yes" : "no");
