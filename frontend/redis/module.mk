@@ -15,7 +15,8 @@ $(call library,frontend/redis,\
     blocking/wait_table.c blocking/wait_turns.c blocking/waiter_claims.c \
     blocking/waiter_groups.c blocking/waiter_takes.c blocking/waiters.c \
     blocking/wakeup_barrier.c \
-    bulk/recipe.c bulk/recipe_steps.c bulk/set_algebra.c bulk/staged_value.c \
+    bulk/member_heap.c bulk/recipe.c bulk/recipe_steps.c bulk/set_algebra.c \
+    bulk/staged_value.c \
     cluster/cluster_map.c cluster/cluster_replies.c cluster/cluster_route.c \
     cluster/cluster_topology.c cluster/node_role.c cluster/resp_cluster.c \
     cluster/shard_route.c cluster/slot_stats.c \
@@ -88,7 +89,7 @@ $(call library,frontend/redis,\
     frontend/core,\
     -ljansson)
 $(call unit_tests,frontend/redis,\
-    blocking/test_wait_table blocking/test_wait_turns \
+    blocking/test_wait_table blocking/test_wait_turns bulk/test_member_heap \
     cluster/test_cluster_map cluster/test_cluster_replies \
     commands/keys/test_cursor_cache commands/keys/test_key_counter \
     commands/scripts/test_script_header \

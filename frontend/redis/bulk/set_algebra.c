@@ -6,11 +6,12 @@
 #include "common/base/mem.h"
 #include "common/engine/types/members.h"
 #include "common/engine/types/ordered_change.h"
+#include "frontend/redis/bulk/member_heap.h"
 
 /* A lookup takes about as long as reading this many bytes in order. */
 #define LOOKUP_COST 32U
 
-/* Bounds on the inputs that a difference or an intersection loads. */
+/* Bounds on the inputs that are loaded only because it is faster. */
 #define LOADED_BYTES_MAX (8U << 20U)
 #define LOADED_MEMBERS_MAX (1U << 19U)
 
@@ -22,6 +23,9 @@
 #define UNINDEXED_MEMBERS_MAX 8U
 
 #define LIMITED_CHUNK_ELEMENTS_MIN 32U
+
+/* Ordering this many takes about as long as reading a chunk. */
+#define ORDERED_POSITIONS_PER_STEP (4 * CHUNK_ELEMENTS_MAX)
 
 struct member_table {
 	struct members members;
@@ -45,6 +49,7 @@ struct set_algebra {
 	struct collection_cursor cursor;
 	struct buffer chunk;
 	struct member_table table; /* of the loaded operands */
+	struct member_heap heap; /* of a union, once all of it is loaded */
 	struct arena memory;
 	struct set_progress progress;
 };
@@ -442,9 +447,9 @@ advance(struct set_algebra *algebra, struct collection_cursor cursor)
 	    value_chunks_all(&algebra->operands[algebra->current].input->view);
 }
 
-enum status
-set_algebra_next_update(struct set_algebra *algebra,
-    const struct value_view *written, struct buffer *out, struct error *err)
+static enum status
+read_next_chunk(struct set_algebra *algebra, const struct value_view *written,
+    struct buffer *out, struct error *err)
 {
 	const struct set_progress before = algebra->progress;
 	struct collection_cursor cursor = algebra->cursor;
@@ -462,28 +467,97 @@ set_algebra_next_update(struct set_algebra *algebra,
 	return STATUS_OK;
 }
 
+/* Returns the total size of the inputs, and sets their number of members. */
+static uint64_t
+measure_inputs(const struct set_expression *expression, uint64_t *count)
+{
+	uint64_t bytes = 0;
+
+	*count = 0;
+	for (uint32_t i = 0; i < expression->input_count; i++) {
+		*count += expression->inputs[i].view.count;
+		bytes += expression->inputs[i].view.bytes;
+	}
+	return bytes;
+}
+
+static enum status
+load_union_chunk(
+    struct set_algebra *algebra, struct buffer *out, struct error *err)
+{
+	uint64_t count;
+
+	if (algebra->table.scores == NULL) {
+		(void)measure_inputs(&algebra->expression, &count);
+		table_init(&algebra->table, &algebra->memory, count);
+	}
+	return read_next_chunk(algebra, NULL, out, err);
+}
+
 enum status
 set_algebra_next(
     struct set_algebra *algebra, struct buffer *out, struct error *err)
 {
-	const struct set_expression *expression = &algebra->expression;
-	struct member_table *table = &algebra->table;
+	const struct member_table *table = &algebra->table;
 
-	if (expression->operation != SET_UNION)
-		return set_algebra_next_update(algebra, NULL, out, err);
-	if (table->scores == NULL) {
-		uint64_t count = 0;
-
-		for (uint32_t i = 0; i < expression->input_count; i++)
-			count += expression->inputs[i].view.count;
-		table_init(table, &algebra->memory, count);
-	}
-	if (set_algebra_next_update(algebra, NULL, out, err) != STATUS_OK)
+	if (algebra->expression.operation != SET_UNION)
+		return read_next_chunk(algebra, NULL, out, err);
+	if (load_union_chunk(algebra, out, err) != STATUS_OK)
 		return err->code;
 	if (algebra->progress.is_done)
 		for (uint32_t i = 0; i < table->members.count; i++)
 			append_result(algebra, out, table->members.list[i],
 			    table->scores[i]);
+	return STATUS_OK;
+}
+
+/* Members that arrive in order are written once, at the end of the tree. */
+static bool
+is_union_in_order(const struct set_expression *expression)
+{
+	uint64_t count;
+
+	return expression->operation == SET_UNION &&
+	    expression->type == VALUE_SORTED_SET &&
+	    measure_inputs(expression, &count) <= LOADED_BYTES_MAX &&
+	    count <= LOADED_MEMBERS_MAX;
+}
+
+static void
+append_in_order(struct set_algebra *algebra, struct buffer *out)
+{
+	const struct member_table *table = &algebra->table;
+	struct member_heap *heap = &algebra->heap;
+	size_t end = buffer_size(out) + CHUNK_BYTES;
+
+	if (heap->numbers == NULL)
+		member_heap_init(
+		    heap, &table->members, table->scores, &algebra->memory);
+	if (member_heap_order(heap, ORDERED_POSITIONS_PER_STEP))
+		for (uint32_t i = 0; i < CHUNK_ELEMENTS_MAX &&
+		     heap->count > 0 && buffer_size(out) < end;
+		     i++) {
+			uint32_t number = member_heap_pop(heap);
+
+			append_result(algebra, out, table->members.list[number],
+			    table->scores[number]);
+		}
+	algebra->progress.is_done = heap->count == 0;
+}
+
+enum status
+set_algebra_next_update(struct set_algebra *algebra,
+    const struct value_view *written, struct buffer *out, struct error *err)
+{
+	if (!is_union_in_order(&algebra->expression))
+		return read_next_chunk(algebra, written, out, err);
+	if (algebra->heap.numbers == NULL) {
+		if (load_union_chunk(algebra, out, err) != STATUS_OK)
+			return err->code;
+		if (!algebra->progress.is_done)
+			return STATUS_OK;
+	}
+	append_in_order(algebra, out);
 	return STATUS_OK;
 }
 

@@ -70,7 +70,8 @@ enum status set_algebra_next(struct set_algebra *algebra, struct buffer *out,
 /*
  * As set_algebra_next(), in bounded memory, for a caller that writes each step
  * into the collection `written` before the next one. A union may append a
- * member again, with a score that replaces the earlier one.
+ * member again, with a score that replaces the earlier one. A union of sorted
+ * sets of up to 8 MiB is loaded instead, and appended in order.
  */
 enum status set_algebra_next_update(struct set_algebra *algebra,
     const struct value_view *written, struct buffer *out,
