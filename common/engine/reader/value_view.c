@@ -473,13 +473,11 @@ value_view_borrow(struct value_view *view, struct error *err)
 
 enum status
 value_view_read(const struct value_view *view, size_t offset, size_t size,
-    struct buffer *memory, struct slice *out, struct error *err)
+    uint8_t *out, struct error *err)
 {
 	const struct chunked_string string = buckets_string(&view->buckets);
-	uint8_t *bytes = buffer_reserve(memory, size);
 
-	*out = slice_of(bytes, size);
-	return chunked_string_read(&string, offset, size, bytes, err);
+	return chunked_string_read(&string, offset, size, out, err);
 }
 
 enum status

@@ -212,10 +212,9 @@ value_view_is_detached(const struct value_view *view)
 enum status
 value_view_borrow(struct value_view *view, struct error *err) MUST_CHECK;
 
-/* Copies bytes that lie within a chunked string into `memory`. */
-enum status
-value_view_read(const struct value_view *view, size_t offset, size_t size,
-    struct buffer *memory, struct slice *out, struct error *err) MUST_CHECK;
+/* Copies bytes that lie within a chunked string into `out`. */
+enum status value_view_read(const struct value_view *view, size_t offset,
+    size_t size, uint8_t *out, struct error *err) MUST_CHECK;
 
 /*
  * Makes the view that of an inline value without expired fields. If that

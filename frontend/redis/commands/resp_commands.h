@@ -65,6 +65,7 @@ struct resp_session {
 	bool is_readonly; /* its reads need not go to who leads */
 	bool is_no_touch; /* CLIENT NO-TOUCH */
 	bool allows_cross_slot; /* CLIENT CROSS-SLOT */
+	bool expects_long_value; /* as its last GET has returned */
 	uint8_t database; /* that was selected */
 	enum consistency consistency; /* of its reads */
 	enum resp_muting muting;

@@ -157,6 +157,16 @@ match_without_value(
 	return STATUS_OK;
 }
 
+/* Returns where the copy of a mapped value goes. */
+static inline uint8_t *
+find_room(struct table_pin *pin, size_t size)
+{
+	return UNLIKELY(block_value_is_large(size)) && pin->part != NULL &&
+		pin->part->size == size
+	    ? pin->part->out
+	    : table_pin_room(pin, size);
+}
+
 /* Compares and verifies the entry that was read from `bytes` in the mapping. */
 static inline enum status
 match_mapped(
@@ -170,7 +180,7 @@ match_mapped(
 		return table_reader_verify_head(call->reader, bytes, out, err);
 	if (skips_value(call))
 		return match_without_value(call, bytes, err);
-	copy = table_pin_room(call->pin, mapped.size);
+	copy = find_room(call->pin, mapped.size);
 	memcpy(copy, mapped.data, mapped.size);
 	if (table_reader_verify_head(call->reader, bytes, out, err) !=
 		STATUS_OK ||

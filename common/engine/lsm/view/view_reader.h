@@ -185,7 +185,8 @@ void view_reader_skip_strings(struct view_reader *reader, bool skips);
 
 /*
  * Until it is called with NULL, a lookup may copy only this part of a long
- * string. The value then has its whole size, and NULL data.
+ * string. The value then has its whole size, and NULL data; or the part's room
+ * as its data, if the part is all of it.
  */
 void view_reader_select_part(
     struct view_reader *reader, const struct string_part *part);

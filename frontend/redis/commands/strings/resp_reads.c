@@ -15,6 +15,9 @@
 #define PROBED_BYTES_MAX (32u << 20)
 #define CHEAP_PROBE_BYTES 4096u
 
+/* From this size on, a copy takes longer than a lookup. */
+#define LONG_VALUE_BYTES (16u << 10)
+
 enum answer
 resp_unread(struct resp_call *call)
 {
@@ -139,18 +142,39 @@ resp_look_up_string(
 	    : resp_reject(call, RESP_ERROR_TYPE);
 }
 
+/* Saves a copy of the value, at the cost of a second lookup. */
+static __attribute__((noinline)) enum answer
+get_long_value(struct resp_call *call)
+{
+	struct resp_string string;
+
+	if (!resp_string_open(call, 1, &string))
+		return resp_unread(call);
+	if (!string.is_found)
+		resp_write_null(call->out, resp_protocol(call));
+	else if (!resp_string_reply(call, &string))
+		return resp_unread(call);
+	call->session->expects_long_value = string.size >= LONG_VALUE_BYTES;
+	return ANSWER_REPLIED;
+}
+
 enum answer
 resp_run_get(struct resp_call *call)
 {
 	struct tcp_entry entry;
 	bool found;
 
+	if (UNLIKELY(call->session->expects_long_value))
+		return get_long_value(call);
 	if (!resp_look_up_string(call, 1, &entry, &found))
 		return resp_unread(call);
-	if (found)
-		resp_write_bulk(call->out, entry.value);
-	else
+	if (!found) {
 		resp_write_null(call->out, resp_protocol(call));
+		return ANSWER_REPLIED;
+	}
+	resp_write_bulk(call->out, entry.value);
+	if (UNLIKELY(entry.value.size >= LONG_VALUE_BYTES))
+		call->session->expects_long_value = true;
 	return ANSWER_REPLIED;
 }
 

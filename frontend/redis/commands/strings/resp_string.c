@@ -1,5 +1,8 @@
 #include "frontend/redis/commands/strings/resp_string.h"
 
+#include <string.h>
+
+#include "common/base/arithmetic.h"
 #include "common/engine/lsm/record/string_part.h"
 #include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/commands/resp_handlers.h"
@@ -59,24 +62,20 @@ find_bytes(
 	return STATUS_OK;
 }
 
-/* The store either copies the part, or returns all bytes for later reads. */
+/* Either copies the part to its room, or finds all bytes for later reads. */
 static enum status
 read_part(const struct resp_call *call, struct resp_string *string,
-    size_t offset, size_t size, struct slice *out, struct error *err)
+    const struct string_part *part, struct error *err)
 {
-	struct string_part part = {.offset = offset, .size = size};
-	enum status status = STATUS_OK;
+	const struct value_view *view = &string->view;
+	enum status status;
 
-	if (string->bytes == NULL && size < string->size) {
-		part.out = buffer_reserve(&call->task->whole, size);
-		tcp_store_select_part(call->store, &part);
-	}
-	if (string->bytes == NULL) {
-		status = find_bytes(call, string, err);
-		tcp_store_select_part(call->store, NULL);
-	}
-	*out = slice_of(
-	    string->bytes != NULL ? string->bytes + offset : part.out, size);
+	if (view->is_large && !value_view_is_detached(view))
+		return value_view_read(
+		    view, part->offset, part->size, part->out, err);
+	tcp_store_select_part(call->store, part);
+	status = find_bytes(call, string, err);
+	tcp_store_select_part(call->store, NULL);
 	return status;
 }
 
@@ -84,20 +83,42 @@ bool
 resp_string_read(struct resp_call *call, struct resp_string *string,
     size_t offset, size_t size, struct slice *out)
 {
-	const struct value_view *view = &string->view;
-	enum status status;
+	struct string_part part = {.offset = offset};
 	struct error err;
 
 	*out = SLICE_EMPTY;
 	if (offset >= string->size || size == 0)
 		return true;
-	if (size > string->size - offset)
-		size = string->size - offset;
-	status = view->is_large && !value_view_is_detached(view)
-	    ? value_view_read(view, offset, size, &call->task->whole, out, &err)
-	    : read_part(call, string, offset, size, out, &err);
-	return status == STATUS_OK ||
-	    resp_ordered_fail(call, string->index, &err);
+	part.size = u64_min(size, string->size - offset);
+	if (string->bytes == NULL) {
+		part.out = buffer_reserve(&call->task->whole, part.size);
+		if (read_part(call, string, &part, &err) != STATUS_OK)
+			return resp_ordered_fail(call, string->index, &err);
+	}
+	*out =
+	    slice_of(string->bytes != NULL ? string->bytes + offset : part.out,
+		part.size);
+	return true;
+}
+
+bool
+resp_string_reply(struct resp_call *call, struct resp_string *string)
+{
+	size_t mark = buffer_size(call->out);
+	const struct string_part part = {.size = string->size,
+	    .out = resp_reserve_bulk(call->out, string->size)};
+	struct error err;
+
+	if (part.size == 0)
+		return true;
+	if (string->bytes == NULL &&
+	    read_part(call, string, &part, &err) != STATUS_OK) {
+		call->out->end = call->out->start + mark;
+		return resp_ordered_fail(call, string->index, &err);
+	}
+	if (string->bytes != NULL && string->bytes != part.out)
+		memcpy(part.out, string->bytes, part.size);
+	return true;
 }
 
 enum answer

@@ -34,6 +34,9 @@ bool resp_string_open(
 bool resp_string_read(struct resp_call *call, struct resp_string *string,
     size_t offset, size_t size, struct slice *out);
 
+/* Replies with the whole string, which is read directly into the output. */
+bool resp_string_reply(struct resp_call *call, struct resp_string *string);
+
 /* Computes a number from a whole string. False after writing an error. */
 typedef bool resp_string_summarizer(
     struct resp_call *call, struct slice value, uint64_t *number);

@@ -520,13 +520,14 @@ file_cut_under_its_mapping_is_an_io_error(void)
 }
 
 #define PART_BYTES_MAX 5000
+#define LONG_BYTES (20 * PART_BYTES_MAX)
 
 /* Returns false if the lookup fails. Otherwise the part must be intact. */
 static bool
 get_part(struct subject *subject, const struct entry *wanted, size_t offset,
     size_t size)
 {
-	uint8_t bytes[PART_BYTES_MAX];
+	static uint8_t bytes[LONG_BYTES];
 	const struct string_part part = {offset, size, bytes};
 	struct entry entry;
 	enum status status;
@@ -541,7 +542,7 @@ get_part(struct subject *subject, const struct entry *wanted, size_t offset,
 		return false;
 	CU_ASSERT_EQUAL_FATAL(found, LOOKUP_FOUND);
 	CU_ASSERT_EQUAL_FATAL(entry.value.size, wanted->value.size);
-	CU_ASSERT_PTR_NULL_FATAL(entry.value.data);
+	CU_ASSERT_FATAL(entry.value.data == (size < LONG_BYTES ? NULL : bytes));
 	CU_ASSERT_EQUAL_FATAL(
 	    memcmp(bytes, wanted->value.data + offset, size), 0);
 	return true;
@@ -569,7 +570,9 @@ flip_around_parts(
 		CU_ASSERT_FATAL(get_part(subject, wanted, offset, size));
 		flip_bit(subject, bit);
 		CU_ASSERT_FALSE_FATAL(get_part(subject, wanted, offset, size));
+		CU_ASSERT_FALSE_FATAL(get_part(subject, wanted, 0, LONG_BYTES));
 		flip_bit(subject, bit);
+		CU_ASSERT_FATAL(get_part(subject, wanted, 0, LONG_BYTES));
 		bit = rng_below(rng, 8 * file_size);
 		flip_bit(subject, bit);
 		survived_count += get_part(subject, wanted, offset, size);
@@ -583,7 +586,7 @@ flip_around_parts(
 static void
 damaged_part_of_a_string_is_never_served(void)
 {
-	static uint8_t value[20 * PART_BYTES_MAX];
+	static uint8_t value[LONG_BYTES];
 	struct rng rng = rng_seeded(suite_seed());
 	struct subject subject;
 	struct entry *wanted;
