@@ -162,16 +162,14 @@ double
 geo_distance(struct geo_point a, struct geo_point b)
 {
 	double v = sin((radians(b.longitude) - radians(a.longitude)) / 2);
-	double haversine;
 	double u;
 
 	if (v == 0)
 		return distance_north(a.latitude, b.latitude);
 	u = sin((radians(b.latitude) - radians(a.latitude)) / 2);
-	haversine =
-	    u * u + cos(radians(a.latitude)) * cos(radians(b.latitude)) * v * v;
-	/* For opposite points, rounding can make it exceed 1. */
-	return 2 * EARTH_RADIUS * asin(sqrt(haversine < 1 ? haversine : 1));
+	return 2 * EARTH_RADIUS *
+	    asin(sqrt(u * u +
+		cos(radians(a.latitude)) * cos(radians(b.latitude)) * v * v));
 }
 
 bool

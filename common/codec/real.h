@@ -19,13 +19,6 @@
 size_t real_format(double number, char text[REAL_BYTES_MAX]);
 
 /*
- * As "%.*f" with 1 to 17 decimals, but several times as fast. The number's
- * digits, with those decimals, must fit in 64 bits.
- */
-size_t
-real_format_fixed(double number, unsigned decimals, char text[REAL_BYTES_MAX]);
-
-/*
  * Takes what C calls a floating number; false for all else, and for no number.
  */
 bool real_parse(struct slice text, double *out);

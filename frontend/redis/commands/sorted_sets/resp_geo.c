@@ -2,15 +2,14 @@
 #include "frontend/redis/commands/sorted_sets/resp_geo.h"
 
 #include <math.h>
+#include <stdio.h>
 
-#include "common/codec/real.h"
 #include "frontend/redis/commands/collections/resp_elements.h"
 #include "frontend/redis/commands/resp_queue.h"
 #include "frontend/redis/commands/collections/resp_scores.h"
 #include "common/protocols/resp/resp_writer.h"
 
-#define COORDINATE_DECIMALS 17
-#define DISTANCE_DECIMALS 4
+#define COORDINATE_BYTES_MAX 64
 
 bool
 resp_take_place(struct resp_call *call, uint32_t index, struct geo_point *out)
@@ -45,18 +44,18 @@ resp_take_unit(struct resp_call *call, uint32_t index, double *out)
 void
 resp_write_distance(struct buffer *out, double distance)
 {
-	char text[REAL_BYTES_MAX];
-	size_t size = real_format_fixed(distance, DISTANCE_DECIMALS, text);
+	char text[COORDINATE_BYTES_MAX];
 
-	resp_write_bulk(out, slice_of(text, size));
+	snprintf(text, sizeof(text), "%.4f", distance);
+	resp_write_bulk_string(out, text);
 }
 
 /* All digits, without zeroes at the end. */
 static void
 write_coordinate(struct resp_call *call, double degrees)
 {
-	char text[REAL_BYTES_MAX];
-	size_t size = real_format_fixed(degrees, COORDINATE_DECIMALS, text);
+	char text[COORDINATE_BYTES_MAX];
+	size_t size = (size_t)snprintf(text, sizeof(text), "%.17f", degrees);
 
 	while (text[size - 1] == '0')
 		size--;

@@ -1,7 +1,5 @@
 #include <math.h>
-#include <stdio.h>
 
-#include "common/base/rng.h"
 #include "common/codec/real.h"
 #include "tests/support/suite.h"
 
@@ -38,40 +36,6 @@ the_shortest_text_tells_the_number(void)
 }
 
 static void
-check_fixed(double number, unsigned decimals)
-{
-	char expected[REAL_BYTES_MAX];
-	char text[REAL_BYTES_MAX];
-	int size =
-	    snprintf(expected, sizeof(expected), "%.*f", (int)decimals, number);
-
-	CU_ASSERT_EQUAL(real_format_fixed(number, decimals, text), size);
-	CU_ASSERT_STRING_EQUAL_FATAL(text, expected);
-}
-
-static void
-fixed_decimals_are_those_of_printf(void)
-{
-	static const double edges[] = {
-	    0, -0.0, 5e-324, 1e-17, 5e-18, 0.99995, 0.99999, 180, -180};
-	struct rng rng = rng_seeded(suite_seed());
-
-	for (size_t i = 0; i < SUITE_COUNT(edges); i++) {
-		check_fixed(edges[i], 4);
-		check_fixed(edges[i], 17);
-	}
-	check_fixed(0x1p60, 1);
-	for (unsigned i = 0; i < 100000; i++) {
-		/* With few bits, many of them lie halfway between two results. */
-		double digits = (double)(rng_next(&rng) >> (11 + i % 53));
-
-		check_fixed(ldexp(digits, -(int)(3 + rng_below(&rng, 60))), 4);
-		check_fixed(-ldexp(digits, -(int)(46 + i % 90)), 17);
-		check_fixed(ldexp(i, -18), 17);
-	}
-}
-
-static void
 what_is_no_number_is_refused(void)
 {
 	static const char *const texts[] = {
@@ -101,7 +65,6 @@ main(int argc, char **argv)
 {
 	static const struct suite_case cases[] = {
 	    SUITE_CASE(the_shortest_text_tells_the_number),
-	    SUITE_CASE(fixed_decimals_are_those_of_printf),
 	    SUITE_CASE(what_is_no_number_is_refused),
 	    SUITE_CASE(every_number_converts_to_an_integer),
 	};
