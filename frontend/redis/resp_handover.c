@@ -10,7 +10,7 @@
  *   by their modules     feed subscriber waiter blocked_ms tracker
  *                        is_redirect_target owes_all blocked_watch
  * Not passed, of struct resp_session:
- *   set up again         work draws
+ *   set up again         work draws expects_long_value
  *   derived              id is_subscriber
  *   by its module        watches
  */
