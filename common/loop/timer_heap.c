@@ -2,61 +2,33 @@
 
 #include "common/base/array.h"
 #include "common/base/check.h"
+#include "common/base/heap.h"
 #include "common/base/mem.h"
 
 #define CAPACITY_MIN 16
 
 static bool
-is_before(const struct timer_entry *a, const struct timer_entry *b)
+is_before(const void *first, const void *second, const void *context)
 {
+	const struct timer_entry *a = first;
+	const struct timer_entry *b = second;
+
+	(void)context;
 	if (a->deadline_ns != b->deadline_ns)
 		return a->deadline_ns < b->deadline_ns;
 	return a->order < b->order;
 }
 
 static void
-put_at(struct timer_heap *heap, size_t index, struct timer_entry entry)
+note_place(const void *item, size_t index)
 {
-	heap->entries[index] = entry;
-	*entry.place = index + 1;
+	*((const struct timer_entry *)item)->place = index + 1;
 }
 
-static void
-move_up(struct timer_heap *heap, size_t index)
-{
-	struct timer_entry entry = heap->entries[index];
-
-	while (index > 0) {
-		size_t parent = (index - 1) / 2;
-
-		if (!is_before(&entry, &heap->entries[parent]))
-			break;
-		put_at(heap, index, heap->entries[parent]);
-		index = parent;
-	}
-	put_at(heap, index, entry);
-}
-
-static void
-move_down(struct timer_heap *heap, size_t index)
-{
-	struct timer_entry entry = heap->entries[index];
-
-	for (;;) {
-		size_t child = 2 * index + 1;
-
-		if (child >= heap->count)
-			break;
-		if (child + 1 < heap->count &&
-		    is_before(&heap->entries[child + 1], &heap->entries[child]))
-			child++;
-		if (!is_before(&heap->entries[child], &entry))
-			break;
-		put_at(heap, index, heap->entries[child]);
-		index = child;
-	}
-	put_at(heap, index, entry);
-}
+static const struct heap_order earliest_first = {
+    .item_bytes = sizeof(struct timer_entry),
+    .precedes = is_before,
+    .on_store = note_place};
 
 void
 timer_heap_add(
@@ -65,16 +37,16 @@ timer_heap_add(
 	CHECK(*place == 0);
 	heap->entries = array_reserve(heap->entries, heap->count,
 	    &heap->capacity, CAPACITY_MIN, sizeof(*heap->entries));
-	heap->entries[heap->count] =
-	    (struct timer_entry){deadline_ns, heap->next_order++, place, owner};
-	heap->count++;
-	move_up(heap, heap->count - 1);
+	(void)heap_sift_up(earliest_first, heap->entries, heap->count++,
+	    &(struct timer_entry){
+		deadline_ns, heap->next_order++, place, owner});
 }
 
 void
 timer_heap_remove(struct timer_heap *heap, size_t *place)
 {
 	size_t index = *place - 1;
+	const struct timer_entry *last;
 
 	CHECK(*place > 0 && index < heap->count);
 	CHECK(heap->entries[index].place == place);
@@ -82,9 +54,10 @@ timer_heap_remove(struct timer_heap *heap, size_t *place)
 	heap->count--;
 	if (index == heap->count)
 		return;
-	put_at(heap, index, heap->entries[heap->count]);
-	move_up(heap, index);
-	move_down(heap, *heap->entries[index].place - 1);
+	last = &heap->entries[heap->count];
+	if (heap_sift_up(earliest_first, heap->entries, index, last) == index)
+		heap_sift_down(
+		    earliest_first, heap->entries, heap->count, index, last);
 }
 
 const struct timer_entry *

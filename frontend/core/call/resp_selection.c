@@ -2,6 +2,7 @@
 
 #include "common/base/array.h"
 #include "common/base/check.h"
+#include "common/base/heap.h"
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
 
@@ -54,20 +55,24 @@ resp_selection_close(struct resp_selection *selection)
 	mem_free(selection);
 }
 
+static bool
+is_greater(const void *a, const void *b, const void *context)
+{
+	(void)context;
+	return ((const struct candidate *)a)->position >
+	    ((const struct candidate *)b)->position;
+}
+
+static const struct heap_order greatest_first = {
+    .item_bytes = sizeof(struct candidate), .precedes = is_greater};
+
 static void
 push(struct resp_selection *selection, struct candidate candidate)
 {
-	size_t at = selection->count;
-
 	selection->heap = array_reserve(selection->heap, selection->count,
 	    &selection->capacity, 16, sizeof(*selection->heap));
-	while (at > 0 &&
-	    selection->heap[(at - 1) / 2].position < candidate.position) {
-		selection->heap[at] = selection->heap[(at - 1) / 2];
-		at = (at - 1) / 2;
-	}
-	selection->heap[at] = candidate;
-	selection->count++;
+	(void)heap_sift_up(
+	    greatest_first, selection->heap, selection->count++, &candidate);
 	selection->bytes += candidate.size;
 }
 
@@ -75,25 +80,12 @@ static void
 pop(struct resp_selection *selection)
 {
 	struct candidate *heap = selection->heap;
-	struct candidate last = heap[selection->count - 1];
-	size_t at = 0;
 
 	selection->bytes -= heap[0].size;
 	mem_free(heap[0].bytes);
 	selection->count--;
-	for (;;) {
-		size_t child = 2 * at + 1;
-
-		if (child + 1 < selection->count &&
-		    heap[child + 1].position > heap[child].position)
-			child++;
-		if (child >= selection->count ||
-		    heap[child].position <= last.position)
-			break;
-		heap[at] = heap[child];
-		at = child;
-	}
-	heap[at] = last;
+	heap_sift_down(
+	    greatest_first, heap, selection->count, 0, &heap[selection->count]);
 }
 
 static bool

@@ -1,6 +1,7 @@
 #include "frontend/redis/bulk/member_heap.h"
 
 #include "common/base/check.h"
+#include "common/base/heap.h"
 
 void
 member_heap_init(struct member_heap *heap, const struct members *members,
@@ -16,10 +17,13 @@ member_heap_init(struct member_heap *heap, const struct members *members,
 		heap->numbers[i] = i;
 }
 
-static inline bool
-precedes(const struct member_heap *heap, uint32_t a, uint32_t b)
+static bool
+precedes(const void *first, const void *second, const void *context)
 {
+	const struct member_heap *heap = context;
 	const struct slice *list = heap->members->list;
+	uint32_t a = *(const uint32_t *)first;
+	uint32_t b = *(const uint32_t *)second;
 
 	return heap->scores[a] != heap->scores[b]
 	    ? heap->scores[a] < heap->scores[b]
@@ -29,20 +33,12 @@ precedes(const struct member_heap *heap, uint32_t a, uint32_t b)
 static void
 sift_down(struct member_heap *heap, uint32_t position)
 {
-	uint32_t *numbers = heap->numbers;
-	uint32_t number = numbers[position];
+	const struct heap_order order = {.item_bytes = sizeof(uint32_t),
+	    .precedes = precedes,
+	    .context = heap};
+	uint32_t number = heap->numbers[position];
 
-	while (position < heap->count / 2) {
-		uint32_t child = 2 * position + 1;
-
-		child += child + 1 < heap->count &&
-		    precedes(heap, numbers[child + 1], numbers[child]);
-		if (!precedes(heap, numbers[child], number))
-			break;
-		numbers[position] = numbers[child];
-		position = child;
-	}
-	numbers[position] = number;
+	heap_sift_down(order, heap->numbers, heap->count, position, &number);
 }
 
 bool

@@ -1,5 +1,6 @@
 #include "common/engine/lsm/memtable/memtable_deadlines.h"
 
+#include "common/base/heap.h"
 #include "common/base/mem.h"
 
 #define CAPACITY_MIN 64
@@ -17,39 +18,32 @@ append(struct memtable_deadline_list *list,
 	list->all[list->count++] = *deadline;
 }
 
+static bool
+is_earlier(const void *a, const void *b, const void *context)
+{
+	(void)context;
+	return ((const struct memtable_deadline *)a)->deadline_ms <
+	    ((const struct memtable_deadline *)b)->deadline_ms;
+}
+
+static const struct heap_order earliest_first = {
+    .item_bytes = sizeof(struct memtable_deadline), .precedes = is_earlier};
+
 static void
 heap_add(struct memtable_deadline_list *heap,
     const struct memtable_deadline *deadline)
 {
-	size_t at = heap->count;
-
 	append(heap, deadline);
-	while (at > 0 &&
-	    deadline->deadline_ms < heap->all[(at - 1) / 2].deadline_ms) {
-		heap->all[at] = heap->all[(at - 1) / 2];
-		at = (at - 1) / 2;
-	}
-	heap->all[at] = *deadline;
+	(void)heap_sift_up(
+	    earliest_first, heap->all, heap->count - 1, deadline);
 }
 
-/* Replaces the first element with the last, and sifts that down. */
 static void
 heap_remove_first(struct memtable_deadline_list *heap)
 {
-	struct memtable_deadline *all = heap->all;
-	struct memtable_deadline last = all[--heap->count];
-	size_t at = 0;
-
-	for (size_t child = 1; child < heap->count; child = 2 * at + 1) {
-		if (child + 1 < heap->count &&
-		    all[child + 1].deadline_ms < all[child].deadline_ms)
-			child++;
-		if (last.deadline_ms <= all[child].deadline_ms)
-			break;
-		all[at] = all[child];
-		at = child;
-	}
-	all[at] = last;
+	heap->count--;
+	heap_sift_down(
+	    earliest_first, heap->all, heap->count, 0, &heap->all[heap->count]);
 }
 
 void

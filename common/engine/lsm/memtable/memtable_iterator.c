@@ -2,6 +2,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/check.h"
+#include "common/base/heap.h"
 #include "common/base/mem.h"
 #include "common/base/text.h"
 #include "common/engine/lsm/memtable/memtable_map.h"
@@ -340,9 +341,11 @@ way_compare(
 }
 
 static bool
-cursor_before(const struct memtable_iterator *it, const struct cursor *a,
-    const struct cursor *b)
+cursor_before(const void *first, const void *second, const void *it)
 {
+	const struct cursor *a = first;
+	const struct cursor *b = second;
+
 	if (LIKELY(a->digest != b->digest))
 		return a->digest < b->digest;
 	return way_compare(it, a->key, b->key) < 0;
@@ -352,23 +355,12 @@ cursor_before(const struct memtable_iterator *it, const struct cursor *a,
 static void
 sink(struct memtable_iterator *it, uint32_t index)
 {
-	struct cursor *heap = it->cursors;
-	struct cursor moving = heap[index];
+	const struct heap_order order = {.item_bytes = sizeof(struct cursor),
+	    .precedes = cursor_before,
+	    .context = it};
+	struct cursor moving = it->cursors[index];
 
-	for (;;) {
-		uint32_t lesser = 2 * index + 1;
-
-		if (lesser >= it->cursor_count)
-			break;
-		if (lesser + 1 < it->cursor_count &&
-		    cursor_before(it, &heap[lesser + 1], &heap[lesser]))
-			lesser++;
-		if (!cursor_before(it, &heap[lesser], &moving))
-			break;
-		heap[index] = heap[lesser];
-		index = lesser;
-	}
-	heap[index] = moving;
+	heap_sift_down(order, it->cursors, it->cursor_count, index, &moving);
 }
 
 /*

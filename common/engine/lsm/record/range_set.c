@@ -4,6 +4,7 @@
 
 #include "common/base/array.h"
 #include "common/base/check.h"
+#include "common/base/heap.h"
 #include "common/base/mem.h"
 
 /* Ranges that cover the place where the sealing sweep stands, newest on top. */
@@ -26,43 +27,29 @@ range_set_add(struct range_set *set, const struct range_tombstone *range)
 	set->is_unsealed = true;
 }
 
+static bool
+is_newer(const void *a, const void *b, const void *context)
+{
+	(void)context;
+	return (*(const struct range_tombstone *const *)a)->sequence >
+	    (*(const struct range_tombstone *const *)b)->sequence;
+}
+
+static const struct heap_order newest_first = {
+    .item_bytes = sizeof(struct range_tombstone *), .precedes = is_newer};
+
 static void
 sweep_push(struct sweep *sweep, const struct range_tombstone *range)
 {
-	size_t index = sweep->count++;
-
-	while (index > 0) {
-		size_t parent = (index - 1) / 2;
-
-		if (sweep->heap[parent]->sequence >= range->sequence)
-			break;
-		sweep->heap[index] = sweep->heap[parent];
-		index = parent;
-	}
-	sweep->heap[index] = range;
+	(void)heap_sift_up(newest_first, sweep->heap, sweep->count++, &range);
 }
 
 static void
 sweep_pop(struct sweep *sweep)
 {
-	const struct range_tombstone *last = sweep->heap[--sweep->count];
-	size_t index = 0;
-
-	for (;;) {
-		size_t greater = 2 * index + 1;
-
-		if (greater >= sweep->count)
-			break;
-		if (greater + 1 < sweep->count &&
-		    sweep->heap[greater + 1]->sequence >
-			sweep->heap[greater]->sequence)
-			greater++;
-		if (sweep->heap[greater]->sequence <= last->sequence)
-			break;
-		sweep->heap[index] = sweep->heap[greater];
-		index = greater;
-	}
-	sweep->heap[index] = last;
+	sweep->count--;
+	heap_sift_down(newest_first, sweep->heap, sweep->count, 0,
+	    &sweep->heap[sweep->count]);
 }
 
 static int

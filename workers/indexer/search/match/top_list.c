@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/base/array.h"
+#include "common/base/heap.h"
 #include "common/base/rng.h"
 #include "common/codec/append.h"
 
@@ -49,18 +50,25 @@ precedes(const struct top_list *list, size_t a, size_t b)
 		   list->context) < 0;
 }
 
-static void
-sift_down(const struct top_list *list, size_t parent)
+static bool
+follows(const void *a, const void *b, const void *context)
 {
-	for (size_t child = 2 * parent + 1; child < list->count;
-	     child = 2 * parent + 1) {
-		child +=
-		    child + 1 < list->count && precedes(list, child, child + 1);
-		if (!precedes(list, parent, child))
-			return;
-		swap(list, top_list_at(list, parent), top_list_at(list, child));
-		parent = child;
-	}
+	const struct top_list *list = context;
+
+	return list->compare(b, a, list->context) < 0;
+}
+
+/* The item waits in the spare place after the last one. */
+static void
+sift_down(const struct top_list *list, size_t index)
+{
+	const struct heap_order last_first = {.item_bytes = list->item_bytes,
+	    .precedes = follows,
+	    .context = list};
+	void *spare = top_list_at(list, list->count);
+
+	memcpy(spare, top_list_at(list, index), list->item_bytes);
+	heap_sift_down(last_first, list->items, list->count, index, spare);
 }
 
 bool
@@ -76,8 +84,8 @@ top_list_offer(struct top_list *list, void *item)
 	}
 	if (!budget_charge(list->budget, item_cost(list)))
 		return true;
-	list->items = array_reserve(list->items, list->count, &list->capacity,
-	    CAPACITY_MIN, list->item_bytes);
+	list->items = array_reserve(list->items, list->count + 1,
+	    &list->capacity, CAPACITY_MIN, list->item_bytes);
 	memcpy(top_list_at(list, list->count++), item, list->item_bytes);
 	if (list->count == list->count_max)
 		for (size_t i = list->count / 2; i-- > 0;)
