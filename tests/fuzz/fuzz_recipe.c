@@ -23,7 +23,8 @@ static void
 run_steps(const struct recipe *recipe, size_t size)
 {
 	const struct value_view built = {.type = recipe->expression.type};
-	struct recipe_steps *steps = recipe_steps_create(recipe);
+	uint64_t loaded_bytes = 0;
+	struct recipe_steps *steps = recipe_steps_create(recipe, &loaded_bytes);
 	size_t steps_max = has_large_input(recipe) ? STEPS_MAX : size;
 	struct recipe_step step = {0};
 	enum status status = STATUS_OK;

@@ -25,7 +25,7 @@ struct recipe_steps {
 };
 
 struct recipe_steps *
-recipe_steps_create(const struct recipe *recipe)
+recipe_steps_create(const struct recipe *recipe, uint64_t *loaded_bytes)
 {
 	const struct value_view *first = &recipe->expression.inputs->view;
 	struct recipe_steps *steps = mem_new(sizeof(*steps));
@@ -49,7 +49,8 @@ recipe_steps_create(const struct recipe *recipe)
 		    (struct collection_cursor){recipe->end, first->count};
 		break;
 	case RECIPE_EXPRESSION:
-		steps->algebra = set_algebra_create(&recipe->expression);
+		steps->algebra =
+		    set_algebra_create(&recipe->expression, loaded_bytes);
 		break;
 	}
 	return steps;

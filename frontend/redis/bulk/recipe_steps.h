@@ -22,7 +22,9 @@ struct recipe_step {
 	bool is_counted; /* they are parts of the recipe's own mutation */
 };
 
-struct recipe_steps *recipe_steps_create(const struct recipe *recipe);
+/* `loaded_bytes` is that of set_algebra_create(). */
+struct recipe_steps *
+recipe_steps_create(const struct recipe *recipe, uint64_t *loaded_bytes);
 
 /* Accepts NULL. */
 void recipe_steps_close(struct recipe_steps *steps);

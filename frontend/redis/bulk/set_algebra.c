@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/base/mem.h"
+#include "common/base/memory_budget.h"
 #include "common/engine/types/members.h"
 #include "common/engine/types/ordered_change.h"
 #include "frontend/redis/bulk/member_heap.h"
@@ -12,8 +13,11 @@
 #define LOOKUP_COST 32U
 
 /* Bounds on the inputs that are loaded only because it is faster. */
-#define LOADED_BYTES_MAX (8U << 20U)
-#define LOADED_MEMBERS_MAX (1U << 19U)
+#define LOADED_BYTES_MAX (64U << 20U) /* of all operations that share a count */
+#define LOADED_MEMBERS_MAX (1U << 19U) /* of one, which sets up in one step */
+
+/* Its slice, score, hash buckets and place in the heap. */
+#define LOADED_MEMBER_BYTES 48U
 
 /* Reading this many members and bytes in order is faster than one lookup. */
 #define JOINED_MEMBERS_PER_LOOKUP 4U
@@ -49,7 +53,11 @@ struct set_algebra {
 	struct collection_cursor cursor;
 	struct buffer chunk;
 	struct member_table table; /* of the loaded operands */
-	struct member_heap heap; /* of a union, once all of it is loaded */
+	bool is_union_in_order;
+	struct member_heap heap; /* of that union, once all of it is loaded */
+	uint64_t *shared_loaded_bytes;
+	uint64_t loaded_bytes; /* its part of them */
+	uint64_t loaded_count; /* of the members in that part */
 	struct arena memory;
 	struct set_progress progress;
 };
@@ -153,13 +161,27 @@ index_operand(struct operand *operand, struct arena *memory)
 	operand->index = index;
 }
 
+/* Returns true, and counts their memory, if these members may be loaded too. */
+static bool
+reserve_loading(struct set_algebra *algebra, uint64_t count, uint64_t bytes)
+{
+	bytes += count * LOADED_MEMBER_BYTES;
+	if (algebra->loaded_count + count > LOADED_MEMBERS_MAX ||
+	    *algebra->shared_loaded_bytes + bytes >
+		memory_budget(BUDGET_LOADED_SETS, LOADED_BYTES_MAX))
+		return false;
+	algebra->loaded_count += count;
+	algebra->loaded_bytes += bytes;
+	*algebra->shared_loaded_bytes += bytes;
+	return true;
+}
+
 /* Returns true if reading all of `other` beats a lookup for each member. */
 static bool
 is_worth_joining(
     const struct value_view *smallest, const struct value_view *other)
 {
-	return other->is_large && smallest->count <= LOADED_MEMBERS_MAX &&
-	    smallest->bytes <= LOADED_BYTES_MAX &&
+	return other->is_large &&
 	    other->count <= smallest->count * JOINED_MEMBERS_PER_LOOKUP &&
 	    other->bytes <= smallest->count * JOINED_BYTES_PER_LOOKUP;
 }
@@ -169,18 +191,19 @@ plan_intersection(struct set_algebra *algebra)
 {
 	struct operand *operands = algebra->operands;
 	uint32_t count = algebra->expression.input_count;
+	const struct value_view *smallest;
 
 	qsort(operands, count, sizeof(*operands), compare_operands);
+	smallest = &operands[0].input->view;
 	algebra->iterated_count = 1;
-	if (operands[0].input->view.count <= UNINDEXED_MEMBERS_MAX)
+	if (smallest->count <= UNINDEXED_MEMBERS_MAX)
 		return;
 	/* With a limit, a few lookups may be enough. */
 	if (count > 1 && algebra->expression.limit == 0 &&
-	    is_worth_joining(
-		&operands[0].input->view, &operands[1].input->view)) {
+	    is_worth_joining(smallest, &operands[1].input->view) &&
+	    reserve_loading(algebra, smallest->count, smallest->bytes)) {
 		algebra->iterated_count = 2;
-		table_init(&algebra->table, &algebra->memory,
-		    operands[0].input->view.count);
+		table_init(&algebra->table, &algebra->memory, smallest->count);
 	}
 	for (uint32_t i = 1; i < count; i++)
 		if (!operands[i].input->view.is_large)
@@ -195,8 +218,6 @@ plan_difference(struct set_algebra *algebra)
 	const struct operand first = operands[0];
 	uint32_t count = algebra->expression.input_count;
 	uint32_t loaded = 0;
-	uint64_t members = 0;
-	uint64_t bytes = 0;
 
 	qsort(operands + 1, count - 1, sizeof(*operands), compare_operands);
 	for (; loaded + 1 < count; loaded++) {
@@ -204,33 +225,52 @@ plan_difference(struct set_algebra *algebra)
 		    &operands[loaded + 1].input->view;
 
 		if ((view->is_large && view->count > first.input->view.count) ||
-		    members + view->count > LOADED_MEMBERS_MAX ||
-		    bytes + view->bytes > LOADED_BYTES_MAX)
+		    !reserve_loading(algebra, view->count, view->bytes))
 			break;
-		members += view->count;
-		bytes += view->bytes;
 		operands[loaded] = operands[loaded + 1];
 	}
 	operands[loaded] = first;
 	algebra->iterated_count = loaded + 1;
-	table_init(&algebra->table, &algebra->memory, members);
+	table_init(&algebra->table, &algebra->memory, algebra->loaded_count);
+}
+
+/* Returns the total size of the inputs, and sets their number of members. */
+static uint64_t
+measure_inputs(const struct set_expression *expression, uint64_t *count)
+{
+	uint64_t bytes = 0;
+
+	*count = 0;
+	for (uint32_t i = 0; i < expression->input_count; i++) {
+		*count += expression->inputs[i].view.count;
+		bytes += expression->inputs[i].view.bytes;
+	}
+	return bytes;
 }
 
 static void
 plan_union(struct set_algebra *algebra)
 {
+	uint64_t count;
+	uint64_t bytes = measure_inputs(&algebra->expression, &count);
+
 	algebra->iterated_count = algebra->expression.input_count;
-	if (algebra->expression.type == VALUE_SORTED_SET)
-		qsort(algebra->operands, algebra->iterated_count,
-		    sizeof(*algebra->operands), compare_operands);
+	if (algebra->expression.type != VALUE_SORTED_SET)
+		return;
+	qsort(algebra->operands, algebra->iterated_count,
+	    sizeof(*algebra->operands), compare_operands);
+	/* Members that arrive in order are written once, at the tree's end. */
+	algebra->is_union_in_order = reserve_loading(algebra, count, bytes);
 }
 
 struct set_algebra *
-set_algebra_create(const struct set_expression *expression)
+set_algebra_create(
+    const struct set_expression *expression, uint64_t *loaded_bytes)
 {
 	struct set_algebra *algebra = mem_new(sizeof(*algebra));
 
 	algebra->expression = *expression;
+	algebra->shared_loaded_bytes = loaded_bytes;
 	algebra->operands = arena_new(
 	    &algebra->memory, expression->input_count * sizeof(struct operand));
 	for (uint32_t i = 0; i < expression->input_count; i++)
@@ -251,6 +291,7 @@ set_algebra_close(struct set_algebra *algebra)
 {
 	if (algebra == NULL)
 		return;
+	*algebra->shared_loaded_bytes -= algebra->loaded_bytes;
 	buffer_deinit(&algebra->chunk);
 	arena_deinit(&algebra->memory);
 	mem_free(algebra);
@@ -467,20 +508,6 @@ read_next_chunk(struct set_algebra *algebra, const struct value_view *written,
 	return STATUS_OK;
 }
 
-/* Returns the total size of the inputs, and sets their number of members. */
-static uint64_t
-measure_inputs(const struct set_expression *expression, uint64_t *count)
-{
-	uint64_t bytes = 0;
-
-	*count = 0;
-	for (uint32_t i = 0; i < expression->input_count; i++) {
-		*count += expression->inputs[i].view.count;
-		bytes += expression->inputs[i].view.bytes;
-	}
-	return bytes;
-}
-
 static enum status
 load_union_chunk(
     struct set_algebra *algebra, struct buffer *out, struct error *err)
@@ -511,18 +538,6 @@ set_algebra_next(
 	return STATUS_OK;
 }
 
-/* Members that arrive in order are written once, at the end of the tree. */
-static bool
-is_union_in_order(const struct set_expression *expression)
-{
-	uint64_t count;
-
-	return expression->operation == SET_UNION &&
-	    expression->type == VALUE_SORTED_SET &&
-	    measure_inputs(expression, &count) <= LOADED_BYTES_MAX &&
-	    count <= LOADED_MEMBERS_MAX;
-}
-
 static void
 append_in_order(struct set_algebra *algebra, struct buffer *out)
 {
@@ -549,7 +564,7 @@ enum status
 set_algebra_next_update(struct set_algebra *algebra,
     const struct value_view *written, struct buffer *out, struct error *err)
 {
-	if (!is_union_in_order(&algebra->expression))
+	if (!algebra->is_union_in_order)
 		return read_next_chunk(algebra, written, out, err);
 	if (algebra->heap.numbers == NULL) {
 		if (load_union_chunk(algebra, out, err) != STATUS_OK)

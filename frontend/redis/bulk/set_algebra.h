@@ -55,7 +55,12 @@ struct set_algebra;
 /* Estimates the bytes that are read; a lookup counts as a fixed number. */
 uint64_t set_expression_cost(const struct set_expression *expression);
 
-struct set_algebra *set_algebra_create(const struct set_expression *expression);
+/*
+ * `loaded_bytes` counts the inputs that concurrent operations hold in memory,
+ * and must outlive the result. Beyond their budget, a slower way is chosen.
+ */
+struct set_algebra *set_algebra_create(
+    const struct set_expression *expression, uint64_t *loaded_bytes);
 
 /* Accepts NULL. */
 void set_algebra_close(struct set_algebra *algebra);
@@ -71,7 +76,7 @@ enum status set_algebra_next(struct set_algebra *algebra, struct buffer *out,
  * As set_algebra_next(), in bounded memory, for a caller that writes each step
  * into the collection `written` before the next one. A union may append a
  * member again, with a score that replaces the earlier one. A union of sorted
- * sets of up to 8 MiB is loaded instead, and appended in order.
+ * sets that fits the budget is loaded instead, and appended in order.
  */
 enum status set_algebra_next_update(struct set_algebra *algebra,
     const struct value_view *written, struct buffer *out,

@@ -491,7 +491,8 @@ value_builder_start(struct value_builders *builders, struct script_calls *calls)
 	call->resp->scripts.slow = call;
 	call->runs_alone = true;
 	builder->is_removal = recipe_is_removal(&builder->recipe);
-	builder->steps = recipe_steps_create(&builder->recipe);
+	builder->steps =
+	    recipe_steps_create(&builder->recipe, &builders->loaded_bytes);
 	note_keys(builder);
 	renew_reservation(builder);
 	loop_timer_start(builder->timer, 0);

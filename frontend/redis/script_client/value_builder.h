@@ -19,6 +19,7 @@
 #define FRONTEND_REDIS_SCRIPT_CLIENT_VALUE_BUILDER_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/queue.h>
 
 struct front;
@@ -30,6 +31,7 @@ struct value_builders {
 	/* Requeues the calls, ahead of all others. */
 	void (*on_again)(void *context, struct script_calls *calls);
 	void *context;
+	uint64_t loaded_bytes; /* of their inputs (bulk/set_algebra.h) */
 	LIST_HEAD(, value_builder) all;
 };
 

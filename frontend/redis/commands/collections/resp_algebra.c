@@ -206,6 +206,7 @@ compute(struct resp_call *call, const struct algebra_command *command,
 	const struct set_expression *expression = &command->expression;
 	struct set_progress progress = {0};
 	struct set_algebra *algebra;
+	uint64_t loaded_bytes = 0;
 	bool is_ok = true;
 	struct error err;
 
@@ -216,7 +217,7 @@ compute(struct resp_call *call, const struct algebra_command *command,
 	if (expression->limit == 0 &&
 	    !check_cost(call, set_expression_cost(expression)))
 		return false;
-	algebra = set_algebra_create(expression);
+	algebra = set_algebra_create(expression, &loaded_bytes);
 	while (is_ok && !progress.is_done) {
 		is_ok = set_algebra_next(algebra, &out->elements, &err) ==
 			STATUS_OK ||
