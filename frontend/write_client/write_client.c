@@ -33,8 +33,8 @@
 /* How long until a sink that refused is asked again. */
 #define HOLD_MS 20
 
-/* A prelude that keeps failing must not hold up its batch. */
-#define PRELUDES_MAX 4
+/* Preludes that have no effect must not hold up the batches behind theirs. */
+#define PRELUDES_MAX 64
 
 /* Applying such a batch takes less time than its commit. */
 #define SMALL_BATCH_BYTES 4096U
@@ -542,18 +542,30 @@ screen_fenced(struct write_client *client, struct write_batch *batch)
 	struct write_batch *prelude = batch_new(client);
 	bool has_room = write_batch_screen(batch, client->options.screen,
 	    client->options.context, &prelude->builder);
+	bool needs_prelude = prelude->builder.end.group_count > 0;
 
 	batch->is_closed = true;
-	if (has_room && prelude->builder.end.group_count > 0 &&
-	    batch->prelude_count++ < PRELUDES_MAX) {
+	if (has_room && needs_prelude && batch->prelude_count < PRELUDES_MAX) {
+		batch->prelude_count++;
 		send_first(client, prelude);
 		return false;
 	}
 	batch_free(client, prelude);
-	if (!has_room)
-		batch_drop(client, batch, WRITE_NOT_APPLIED, STATUS_BUSY,
-		    "too many writes are refused because of a migration");
-	return has_room;
+	if (has_room && !needs_prelude)
+		return true;
+	batch_drop(client, batch, WRITE_NOT_APPLIED, STATUS_BUSY,
+	    has_room ? "the deadlines of imported keys are not restored yet"
+		     : "too many writes are refused because of a migration");
+	return false;
+}
+
+/* Returns the batch of which this one is a prelude, or NULL. */
+static struct write_batch *
+batch_behind_prelude(const struct write_batch *batch)
+{
+	struct write_batch *next = TAILQ_NEXT(batch, link);
+
+	return next != NULL && next->prelude_count > 0 ? next : NULL;
 }
 
 /* Returns false if the batch is no longer the first one. */
@@ -883,14 +895,31 @@ static void
 on_refused(
     struct write_client *client, struct write_batch *batch, enum status status)
 {
+	struct write_batch *behind = batch_behind_prelude(batch);
+
 	if (batch->is_resent && status != STATUS_BUSY)
 		return;
 	batch->is_in_doubt = false;
 	/* The batch's owners have stopped waiting. */
 	if (!batch->is_reported || batch->begun != NULL)
 		return;
+	/* The fences may change, so a prelude is made again, and not resent. */
+	if (behind != NULL)
+		behind->prelude_count--;
 	batch_remove(client, batch);
 	batch_free(client, batch);
+}
+
+/* The batch was not applied. A prelude's refusal is also that of its batch. */
+static void
+drop_refused(struct write_client *client, struct write_batch *batch,
+    enum status status, const char *reason)
+{
+	struct write_batch *behind = batch_behind_prelude(batch);
+
+	batch_drop(client, batch, WRITE_NOT_APPLIED, status, reason);
+	if (behind != NULL)
+		batch_drop(client, behind, WRITE_NOT_APPLIED, status, reason);
 }
 
 /*
@@ -903,7 +932,7 @@ on_refused_in_part(struct write_client *client, struct write_batch *batch,
 {
 	batch->is_in_doubt = false;
 	if (first == batch->token_count || batch->is_reported)
-		batch_drop(client, batch, WRITE_NOT_APPLIED, status, reason);
+		drop_refused(client, batch, status, reason);
 	else
 		split_first(client, first);
 }
@@ -934,8 +963,7 @@ on_batch_reply(
 			    "a worker restarted, and found no leader or quorum "
 			    "in time");
 		else
-			batch_drop(client, batch, WRITE_NOT_APPLIED,
-			    STATUS_UNAVAILABLE, reason);
+			drop_refused(client, batch, STATUS_UNAVAILABLE, reason);
 		break;
 	case STATUS_OK:
 		client_move(client, CLIENT_IDLE);

@@ -24,7 +24,8 @@ struct write_screen {
 	bool (*begin)(void *context, bool is_outdated, uint64_t *stamp);
 	/*
 	 * Returns NULL, or a constant that says why the owner is refused. May
-	 * add groups to `prelude`, which are applied before the batch.
+	 * add groups to `prelude`. They are applied first, and the batch is
+	 * checked again. It is never sent while it needs a prelude.
 	 */
 	const char *(*check)(void *context, const void *owner,
 	    const struct command *command, struct batch_builder *prelude);

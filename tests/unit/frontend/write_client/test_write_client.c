@@ -6,6 +6,7 @@
 #include "common/base/rng.h"
 #include "common/engine/command/batch.h"
 #include "common/loop/loop.h"
+#include "frontend/write_client/write_screen.h"
 #include "frontend/write_client/write_submit.h"
 #include "tests/support/sink/scripted_sink.h"
 #include "tests/support/suite.h"
@@ -13,6 +14,7 @@
 #define GROUPS_MAX SINK_GROUPS_MAX
 #define PATIENCE_MS 20000
 #define LONG_MS 60000
+#define PRELUDE_KEY "777"
 
 /* One client with one sink, on one loop. */
 struct fixture {
@@ -30,6 +32,8 @@ struct fixture {
 	unsigned await_done;
 	unsigned rooms;
 	bool has_timed_out;
+	bool is_fenced;
+	size_t preludes_needed; /* until the sink has applied so many groups */
 	char reason[ERROR_TEXT_BYTES_MAX];
 };
 
@@ -78,6 +82,32 @@ on_time(void *context)
 	loop_stop(fixture->loop);
 }
 
+static bool
+screen_begin(void *context, bool is_outdated, uint64_t *stamp)
+{
+	const struct fixture *fixture = context;
+
+	return fixture->is_fenced;
+}
+
+static const char *
+screen_check(void *context, const void *owner, const struct command *command,
+    struct batch_builder *prelude)
+{
+	const struct fixture *fixture = context;
+	const struct command put = {
+	    .op = COMMAND_PUT, .key = slice_of_string(PRELUDE_KEY)};
+
+	if (fixture->sink.applied_count < fixture->preludes_needed) {
+		CHECK(batch_builder_add(prelude, &put));
+		batch_builder_end_group(prelude);
+	}
+	return NULL;
+}
+
+static const struct write_screen screen = {
+    .begin = screen_begin, .check = screen_check};
+
 static void
 fixture_init(struct fixture *fixture, uint64_t wait_ms, size_t bytes_max)
 {
@@ -85,6 +115,7 @@ fixture_init(struct fixture *fixture, uint64_t wait_ms, size_t bytes_max)
 	    .wait_ms = wait_ms,
 	    .on_result = on_result,
 	    .on_room = on_room,
+	    .screen = &screen,
 	    .context = fixture};
 	struct error err;
 
@@ -751,6 +782,57 @@ no_group_is_begun_without_room_or_sink(void)
 	fixture_deinit(&fixture);
 }
 
+/* Group 0 has no owner, so it is written before the fence is raised. */
+static void
+fixture_init_fenced(struct fixture *fixture, uint64_t wait_ms)
+{
+	fixture_init(fixture, wait_ms, 1 << 20);
+	sink_start(&fixture->sink);
+	submit(fixture, 1);
+	await_all(fixture);
+	fixture->is_fenced = true;
+	fixture->sink.applied_count = 0;
+	fixture->sink.batches = 0;
+}
+
+/* Submits a write that needs preludes, and returns the status of its result. */
+static enum status
+write_after_preludes(size_t needed, enum status refusal, unsigned refusals)
+{
+	struct fixture fixture;
+	enum status status;
+
+	fixture_init_fenced(&fixture, LONG_MS);
+	fixture.preludes_needed = needed;
+	fixture.sink.refusal = refusal;
+	sink_script(&fixture.sink, DEED_REFUSE, refusals);
+	submit(&fixture, 1);
+	await_all(&fixture);
+	status = fixture.statuses[1];
+	if (status == STATUS_OK)
+		CU_ASSERT_EQUAL(fixture.sink.applied_count, needed + 1);
+	fixture_deinit(&fixture);
+	return status;
+}
+
+static void
+write_waits_for_a_prelude_that_the_sink_delays(void)
+{
+	CU_ASSERT_EQUAL(write_after_preludes(1, STATUS_BUSY, 40), STATUS_OK);
+	CU_ASSERT_EQUAL(write_after_preludes(10, STATUS_OK, 0), STATUS_OK);
+}
+
+static void
+write_fails_if_its_prelude_does(void)
+{
+	CU_ASSERT_EQUAL(
+	    write_after_preludes(1, STATUS_NO_SPACE, 4), STATUS_NO_SPACE);
+	CU_ASSERT_EQUAL(
+	    write_after_preludes(1, STATUS_NOT_LEADER, 4), STATUS_UNAVAILABLE);
+	CU_ASSERT_EQUAL(
+	    write_after_preludes(SIZE_MAX, STATUS_OK, 0), STATUS_BUSY);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -775,6 +857,8 @@ main(int argc, char **argv)
 	    SUITE_CASE(what_no_batch_holds_is_split_or_refused),
 	    SUITE_CASE(groups_that_the_owner_encodes_go_like_others),
 	    SUITE_CASE(no_group_is_begun_without_room_or_sink),
+	    SUITE_CASE(write_waits_for_a_prelude_that_the_sink_delays),
+	    SUITE_CASE(write_fails_if_its_prelude_does),
 	    SUITE_CASE(
 		disturbed_at_random_each_group_is_applied_once_and_in_order),
 	};
