@@ -355,6 +355,15 @@ first_command(const struct write_batch *batch)
 	return batch_builder_since(&batch->builder, &(struct batch_mark){0});
 }
 
+void
+write_batch_note_exemptions(
+    struct write_batch *batch, const struct write_screen *screen)
+{
+	for (size_t i = 0; i < batch->token_count; i++)
+		batch->tokens[i].is_exempt =
+		    screen->exempts(batch->tokens[i].owner);
+}
+
 static void
 find_refusals(const struct write_screen *screen, void *context,
     struct write_batch *batch, struct batch_builder *prelude)
@@ -372,10 +381,9 @@ find_refusals(const struct write_screen *screen, void *context,
 			const char *refusal;
 
 			CHECK(batch_cursor_next(&cursor, &command, &group_end));
-			if (token->is_refused || token->owner == NULL)
+			if (token->is_refused || token->is_exempt)
 				continue;
-			refusal = screen->check(
-			    context, token->owner, &command, prelude);
+			refusal = screen->check(context, &command, prelude);
 			token->is_refused = refusal != NULL;
 			if (token->is_refused)
 				batch->refusal = refusal;
@@ -409,6 +417,8 @@ write_batch_screen(struct write_batch *batch, const struct write_screen *screen,
 {
 	struct batch_cursor cursor = first_command(batch);
 
+	if (!batch->is_reported)
+		write_batch_note_exemptions(batch, screen);
 	find_refusals(screen, context, batch, prelude);
 	if (batch->refusal == NULL)
 		return true;

@@ -24,6 +24,7 @@ struct write_token {
 	void *owner;
 	uint32_t groups;
 	bool is_refused; /* valid while the batch has a refusal */
+	bool is_exempt; /* from the screen; valid once the batch is reported */
 };
 
 /* Results of a transaction whose other groups go again. */
@@ -109,6 +110,10 @@ void write_batch_encode(struct write_batch *batch);
  * before it, or is one too many of those that drain; else the count of owners.
  */
 size_t write_batch_first_other(const struct write_batch *batch);
+
+/* Call before the owners get their results, which may free them. */
+void write_batch_note_exemptions(
+    struct write_batch *batch, const struct write_screen *screen);
 
 /*
  * Marks the refused owners, and builds batch->screened if there are any.

@@ -531,6 +531,7 @@ static void
 send_first(struct write_client *client, struct write_batch *batch)
 {
 	write_batch_take(batch, NULL);
+	batch->tokens[0].is_exempt = true;
 	batch->is_reported = true;
 	send_again(client, batch);
 }
@@ -658,6 +659,9 @@ batch_report(struct write_client *client, struct write_batch *batch,
 
 	if (batch->is_reported)
 		return;
+	/* A batch whose outcome is unknown may be screened again. */
+	if (client->options.screen != NULL)
+		write_batch_note_exemptions(batch, client->options.screen);
 	/* The callbacks may submit, but not into this one. */
 	batch->is_closed = true;
 	batch->is_reported = true;

@@ -22,13 +22,15 @@ struct write_screen {
 	 * fence. With `is_outdated`, an earlier stamp may have been refused.
 	 */
 	bool (*begin)(void *context, bool is_outdated, uint64_t *stamp);
+	/* Returns true if the owner's commands are not to be checked. */
+	bool (*exempts)(const void *owner);
 	/*
-	 * Returns NULL, or a constant that says why the owner is refused. May
+	 * Returns NULL, or a constant that says why the command is refused. May
 	 * add groups to `prelude`. They are applied first, and the batch is
 	 * checked again. It is never sent while it needs a prelude.
 	 */
-	const char *(*check)(void *context, const void *owner,
-	    const struct command *command, struct batch_builder *prelude);
+	const char *(*check)(void *context, const struct command *command,
+	    struct batch_builder *prelude);
 };
 
 #endif

@@ -183,15 +183,22 @@ is_optional_query(const struct command *command)
 	    key_query_decode(command->value, &query) && !query.is_required;
 }
 
-static const char *
-check_command(void *context, const void *owner, const struct command *command,
-    struct batch_builder *prelude)
+static bool
+exempts_owner(const void *owner)
 {
 	const struct write_waiter *waiter = owner;
+
+	return waiter == NULL || waiter->passes_fences;
+}
+
+static const char *
+check_command(
+    void *context, const struct command *command, struct batch_builder *prelude)
+{
 	struct front *front = context;
 	const struct fence_set *fences = view_reader_fences(front->reader);
 
-	if (waiter->passes_fences || is_optional_query(command))
+	if (is_optional_query(command))
 		return NULL;
 	/* The leader would commit their writes unchecked, so they run here. */
 	if (command->database == SYSTEM_DATABASE &&
@@ -211,7 +218,7 @@ check_command(void *context, const void *owner, const struct command *command,
 }
 
 const struct write_screen write_fence_screen = {
-    .begin = begin_batch, .check = check_command};
+    .begin = begin_batch, .exempts = exempts_owner, .check = check_command};
 
 enum status
 write_fence_check(

@@ -90,9 +90,19 @@ screen_begin(void *context, bool is_outdated, uint64_t *stamp)
 	return fixture->is_fenced;
 }
 
+/* The screen asks this without a context. */
+static const struct fixture *screened;
+
+static bool
+screen_exempts(const void *owner)
+{
+	CU_ASSERT_FALSE(screened->is_done[(uintptr_t)owner]);
+	return false;
+}
+
 static const char *
-screen_check(void *context, const void *owner, const struct command *command,
-    struct batch_builder *prelude)
+screen_check(
+    void *context, const struct command *command, struct batch_builder *prelude)
 {
 	const struct fixture *fixture = context;
 	const struct command put = {
@@ -106,7 +116,7 @@ screen_check(void *context, const void *owner, const struct command *command,
 }
 
 static const struct write_screen screen = {
-    .begin = screen_begin, .check = screen_check};
+    .begin = screen_begin, .exempts = screen_exempts, .check = screen_check};
 
 static void
 fixture_init(struct fixture *fixture, uint64_t wait_ms, size_t bytes_max)
@@ -120,6 +130,7 @@ fixture_init(struct fixture *fixture, uint64_t wait_ms, size_t bytes_max)
 	struct error err;
 
 	*fixture = (struct fixture){.loop = loop_create()};
+	screened = fixture;
 	fixture->timer = loop_timer_create(fixture->loop, on_time, fixture);
 	fixture->outcomes =
 	    mem_new_array(GROUPS_MAX, sizeof(enum write_outcome));
@@ -782,7 +793,7 @@ no_group_is_begun_without_room_or_sink(void)
 	fixture_deinit(&fixture);
 }
 
-/* Group 0 has no owner, so it is written before the fence is raised. */
+/* The first write registers the writer, before there is a fence. */
 static void
 fixture_init_fenced(struct fixture *fixture, uint64_t wait_ms)
 {
@@ -833,6 +844,23 @@ write_fails_if_its_prelude_does(void)
 	    write_after_preludes(SIZE_MAX, STATUS_OK, 0), STATUS_BUSY);
 }
 
+static void
+screen_gets_no_owner_that_has_its_result(void)
+{
+	struct fixture fixture;
+
+	fixture_init_fenced(&fixture, 500);
+	fixture.sink.answered_max = 1;
+	sink_script(&fixture.sink, DEED_KEEP, 1);
+	submit(&fixture, 2);
+	await_all(&fixture);
+	sink_stop(&fixture.sink);
+	sink_start(&fixture.sink);
+	/* The second group gets no room in the reply, and is screened again. */
+	await_batches(&fixture, 3);
+	fixture_deinit(&fixture);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -859,6 +887,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(no_group_is_begun_without_room_or_sink),
 	    SUITE_CASE(write_waits_for_a_prelude_that_the_sink_delays),
 	    SUITE_CASE(write_fails_if_its_prelude_does),
+	    SUITE_CASE(screen_gets_no_owner_that_has_its_result),
 	    SUITE_CASE(
 		disturbed_at_random_each_group_is_applied_once_and_in_order),
 	};
