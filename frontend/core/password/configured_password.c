@@ -395,8 +395,10 @@ apply(struct configured_password *configured, struct stored_user *stored)
 	bool has_users;
 
 	if (identities_find_any(configured->front->identities, &has_users,
-		&ignored) != STATUS_OK)
+		&ignored) != STATUS_OK) {
+		note_failure(configured);
 		return;
+	}
 	if (!configured->is_changed) {
 		save_record(configured);
 		if (has_users && !has_leftover_nopass(stored->user)) {
@@ -478,8 +480,12 @@ advance(struct configured_password *configured)
 	if (configured->phase == CONFIRMING && is_current(configured))
 		configured->phase = TRACKING;
 	if ((configured->phase != APPLYING && configured->phase != TRACKING) ||
-	    configured->is_writing || !read_user(configured, &stored))
+	    configured->is_writing)
 		return;
+	if (!read_user(configured, &stored)) {
+		note_failure(configured);
+		return;
+	}
 	if (!password_hashes_search(&configured->hashes, stored.user)) {
 		if (configured->phase == TRACKING)
 			configured->state.verdict = PASSWORD_UNKNOWN;
