@@ -131,16 +131,16 @@ check_nothing_is_skipped(struct catalog_plan *plan)
 
 	if (status == STATUS_OK && (definition.options & INDEX_SKIPS_SCAN) == 0)
 		return true;
-	for (size_t i = 0;
-	     status == STATUS_OK && !has_key && i < definition.prefix_count;
-	     i++)
-		status = search_catalog_has_key(&plan->catalog,
-		    definition.prefixes[i], &has_key, &plan->error);
+	if (status == STATUS_OK)
+		status = search_catalog_may_have_key(&plan->catalog,
+		    definition.prefixes, definition.prefix_count, &has_key,
+		    &plan->error);
 	return check_status(plan, status) &&
 	    check_that(plan, !has_key,
 		"ERR SKIPINITIALSCAN is not supported while keys with the "
-		"index's prefixes exist; omit it to index them too, or use "
-		"another prefix");
+		"index's prefixes exist, or many were deleted recently; omit "
+		"it "
+		"to index them too, or use another prefix");
 }
 
 /* The command fails if the entry has been written since it was read. */

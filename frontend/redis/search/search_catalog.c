@@ -5,11 +5,15 @@
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/lsm/view/view_scan.h"
 #include "common/engine/shard/slot_table.h"
+#include "common/os/clock.h"
 #include "common/protocols/access/user.h"
 #include "common/engine/reader/tcp_reader.h"
 #include "common/protocols/search/definition.h"
 
 #define PAGE_BYTES_MAX (256U << 10)
+
+/* The loop waits for the search. A million deleted keys take about 0.6 s. */
+#define KEY_SEARCH_MS_MAX 1000U
 
 struct listing {
 	enum catalog_kind kind;
@@ -91,11 +95,11 @@ visit_entry(void *context, const struct tcp_entry *entry)
 			key.name, entry->key, entry->value, entry->sequence});
 }
 
-/* Scans the keys that begin with `range.start`, until *is_done is set. */
+/* Scans the keys that begin with `range.start`. is_done() may be NULL. */
 static enum status
 scan_prefix(struct search_catalog *catalog, struct tcp_range range,
     void (*visit)(void *context, const struct tcp_entry *entry), void *context,
-    const bool *is_done, struct error *err)
+    bool (*is_done)(void *context), struct error *err)
 {
 	const struct tcp_store store = tcp_reader_store(catalog->reader);
 	struct view_reader *view = catalog->reader->view;
@@ -110,7 +114,8 @@ scan_prefix(struct search_catalog *catalog, struct tcp_range range,
 	range.bytes_max = PAGE_BYTES_MAX;
 	if (!catalog->never_blocks)
 		(void)view_reader_defer(view, NULL);
-	while (status == STATUS_OK && !is_end && !*is_done) {
+	while (status == STATUS_OK && !is_end &&
+	    (is_done == NULL || !is_done(context))) {
 		struct buffer resume = {0};
 
 		status = store.scan(store.context, &range, visit, context,
@@ -136,28 +141,50 @@ scan_entries(struct search_catalog *catalog, struct slice prefix,
 	    .start = prefix,
 	    .keys_only = listing->keys_only,
 	    .entries_max = VIEW_SCAN_STEPS_DEFAULT};
-	const bool is_done = false;
 
-	return scan_prefix(catalog, range, visit_entry, listing, &is_done, err);
+	return scan_prefix(catalog, range, visit_entry, listing, NULL, err);
 }
 
+struct key_search {
+	uint64_t until_ms;
+	bool may_have_key;
+};
+
 static void
-note_key(void *has_key, const struct tcp_entry *entry)
+note_key(void *context, const struct tcp_entry *entry)
 {
-	*(bool *)has_key = true;
+	struct key_search *search = context;
+
+	search->may_have_key = true;
+}
+
+static bool
+is_search_done(void *context)
+{
+	struct key_search *search = context;
+
+	search->may_have_key |=
+	    clock_monotonic_ms(&clock_system) > search->until_ms;
+	return search->may_have_key;
 }
 
 enum status
-search_catalog_has_key(struct search_catalog *catalog, struct slice prefix,
-    bool *out, struct error *err)
+search_catalog_may_have_key(struct search_catalog *catalog,
+    const struct slice *prefixes, size_t count, bool *out, struct error *err)
 {
-	const struct tcp_range range = {.database = catalog->database,
-	    .start = prefix,
-	    .keys_only = true,
-	    .entries_max = 1};
+	struct key_search search = {
+	    .until_ms = clock_monotonic_ms(&clock_system) + KEY_SEARCH_MS_MAX};
+	struct tcp_range range = {
+	    .database = catalog->database, .keys_only = true, .entries_max = 1};
 
-	*out = false;
-	return scan_prefix(catalog, range, note_key, out, out, err);
+	for (size_t i = 0; i < count && !search.may_have_key; i++) {
+		range.start = prefixes[i];
+		if (scan_prefix(catalog, range, note_key, &search,
+			is_search_done, err) != STATUS_OK)
+			return err->code;
+	}
+	*out = search.may_have_key;
+	return STATUS_OK;
 }
 
 enum status

@@ -58,9 +58,13 @@ enum status search_catalog_list(struct search_catalog *catalog,
     enum catalog_kind kind, search_catalog_visit_fn *visit, void *context,
     struct error *err) MUST_CHECK;
 
-/* Sets *out to true if a key of the database, of any type, has the prefix. */
-enum status search_catalog_has_key(struct search_catalog *catalog,
-    struct slice prefix, bool *out, struct error *err) MUST_CHECK;
+/*
+ * Sets *out to true if a key of the database, of any type, has one of the
+ * prefixes, or if deleted and expired keys make the search take over a second.
+ */
+enum status search_catalog_may_have_key(struct search_catalog *catalog,
+    const struct slice *prefixes, size_t count, bool *out,
+    struct error *err) MUST_CHECK;
 
 /* INVALID if all databases together have SEARCH_INDEXES_MAX of this kind. */
 enum status search_catalog_check_room(struct search_catalog *catalog,
