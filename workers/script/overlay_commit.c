@@ -67,6 +67,7 @@ struct commit {
 	uint64_t rewritten_bytes; /* by all keys, except for their rebuilds */
 	bool has_changes; /* or another reason to commit */
 	bool has_large;
+	bool uses_field_deadlines;
 	bool has_merged_keys;
 	bool has_whole_value; /* among the net changes */
 };
@@ -95,7 +96,9 @@ summarize(struct commit *commit)
 	    overlay->range_count > 0 || scans_carried_keys(commit);
 	for (; key != NULL; key = overlay_next_key(overlay, key)) {
 		/* The check makes the frontend expire it: write_fence.h. */
-		commit->has_changes |= key->has_held_expiry;
+		commit->has_changes |=
+		    key->has_held_expiry || key->uses_field_deadlines;
+		commit->uses_field_deadlines |= key->uses_field_deadlines;
 		/* Even a read is valid only if that key's commit succeeds. */
 		commit->has_changes |= key->is_carried;
 		if (!key->is_dirty)
@@ -145,7 +148,34 @@ add_dependency(
 	return has_room;
 }
 
-/* Adds the conditions on earlier sets of a continued round, and on ranges. */
+/*
+ * An import may hold the deadlines that a script has copied or compared, and
+ * only a replay would show that use to the frontend. So the commit compares the
+ * key's own deadline, with no effect. The frontend then restores all deadlines
+ * of the key (write_fence.h), which fails its check, and the script runs again.
+ */
+static bool
+add_deadline_uses(const struct commit *commit)
+{
+	const struct overlay *overlay = commit->overlay;
+	const struct overlay_key *key = overlay_first_key(overlay, commit->set);
+
+	for (; key != NULL; key = overlay_next_key(overlay, key)) {
+		const struct command never_greater = {.op = COMMAND_EXPIRE,
+		    .flags =
+			COMMAND_EXPIRY_ABSOLUTE | COMMAND_EXPIRE_IF_GREATER,
+		    .database = (uint8_t)key->database,
+		    .key = key->name,
+		    .expiry_ms = 1};
+
+		if (key->uses_field_deadlines &&
+		    !batch_builder_add(commit->out, &never_greater))
+			return false;
+	}
+	return true;
+}
+
+/* Adds the conditions on earlier sets, on ranges and on held deadlines. */
 static bool
 add_preconditions(const struct commit *commit)
 {
@@ -163,7 +193,8 @@ add_preconditions(const struct commit *commit)
 		     key = overlay_next_key(overlay, key))
 			has_room = add_dependency(commit, key, &last);
 	return has_room &&
-	    overlay_ranges_add_checks(overlay, commit->set, commit->out);
+	    overlay_ranges_add_checks(overlay, commit->set, commit->out) &&
+	    (!commit->uses_field_deadlines || add_deadline_uses(commit));
 }
 
 static bool

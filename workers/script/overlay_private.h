@@ -83,6 +83,7 @@ struct overlay_key {
 	bool has_new_deadline : 1; /* one that the snapshot does not have */
 	bool reuses_deadline : 1; /* a later write depends on that deadline */
 	bool has_held_expiry : 1; /* a write may have found an expired field */
+	bool uses_field_deadlines : 1; /* copied or compared, and may be held */
 	bool is_merged : 1; /* committed as its net change */
 };
 

@@ -257,6 +257,32 @@ add_group_key(
 	    (struct group_key){index, is_written};
 }
 
+static struct batch_cursor
+cursor_of(struct slice commands)
+{
+	return (struct batch_cursor){
+	    commands.data, commands.data + commands.size};
+}
+
+/* Returns true if the group copies or compares the deadlines of fields. */
+static bool
+uses_field_deadlines(const struct group *group)
+{
+	struct batch_cursor cursor = cursor_of(group->commands);
+	struct field_change change;
+	struct command command;
+	bool group_end;
+
+	while (batch_cursor_next(&cursor, &command, &group_end))
+		if (command.op == COMMAND_COPY ||
+		    (command.op == COMMAND_ELEMENTS &&
+			field_change_open(command.value, &change) &&
+			(change.flags & (FIELD_IF_GREATER | FIELD_IF_LESS)) !=
+			    0))
+			return true;
+	return false;
+}
+
 /* Looks up a key or a part for a write. */
 static enum status
 get_entry(struct group *group, struct slice stored, struct tcp_entry *out,
@@ -277,9 +303,11 @@ get_entry(struct group *group, struct slice stored, struct tcp_entry *out,
 	if (overlay_get_used(overlay, key, out, found, err) != STATUS_OK)
 		return err->code;
 	if (*found && hash_has_deadlines(out->type, out->value) &&
-	    overlay->snapshot.time(overlay->snapshot.context).resolves_held)
+	    overlay->snapshot.time(overlay->snapshot.context).resolves_held) {
 		key->has_held_expiry |= hash_has_expired_field(
 		    out->value, hash_field_time(overlay->now_ms, true));
+		key->uses_field_deadlines |= uses_field_deadlines(group);
+	}
 	return STATUS_OK;
 }
 
@@ -383,13 +411,6 @@ apply_hold(void *context, const struct entry *entry, struct cell *cell)
 static void
 apply_delete_range(void *context, const struct range_tombstone *range)
 {
-}
-
-static struct batch_cursor
-cursor_of(struct slice commands)
-{
-	return (struct batch_cursor){
-	    commands.data, commands.data + commands.size};
 }
 
 static void
