@@ -30,6 +30,32 @@ may_change(struct session *session, const struct fence *fence)
 	return user != NULL && fence->first_database < count;
 }
 
+/* The stored fence of the same scope may span more databases. */
+static bool
+may_replace(struct session *session, const struct fence *fence)
+{
+	const struct fence_set *fences =
+	    view_reader_fences(session->front->reader);
+
+	FOR_EACH_FENCE(other, fences)
+		if (fence_has_same_scope(other, fence) &&
+		    !may_change(session, other))
+			return false;
+	return may_change(session, fence);
+}
+
+static bool
+may_fence_libraries(struct session *session)
+{
+	const struct user *user;
+	struct error ignored;
+
+	if (!identity_is_limited(&session->identity))
+		return true;
+	user = identity_rights(&session->identity, &ignored);
+	return user != NULL && rights_load_library(user) == ACCESS_GRANTED;
+}
+
 static enum status
 append_listed(const struct tcp_store *store, struct fence fence,
     struct buffer *out, struct error *err)
@@ -90,6 +116,20 @@ find_obstacle(const struct fence_set *fences, const struct fence *fence)
 	    : NULL;
 }
 
+/* Returns true if the change deletes the record of clients' writes. */
+static bool
+forgets_writes(
+    const struct fence_set *fences, const struct fence *fence, int64_t action)
+{
+	/* The record's key is also that of a fence with more databases. */
+	FOR_EACH_FENCE(other, fences)
+		if (action == FRAME_FENCE_REMOVE && other->kind != FENCE_SCAN &&
+		    !fence_has_same_scope(other, fence) &&
+		    fence_overlaps(other, fence))
+			return false;
+	return action != FRAME_FENCE_UPDATE && fence->kind != FENCE_SCAN;
+}
+
 /* The entry is replaced only if it is still the one that was read. */
 static bool
 add_change(const struct frame_call *call, const struct fence *fence)
@@ -114,8 +154,7 @@ add_change(const struct frame_call *call, const struct fence *fence)
 	    command.sequence != 0 ? COMMAND_IF_SEQUENCE : COMMAND_IF_ABSENT;
 	fence_written_key(fence, &key);
 	has_room = batch_builder_add(call->batch, &command) &&
-	    (call->request->delta == FRAME_FENCE_UPDATE ||
-		fence->kind == FENCE_SCAN ||
+	    (!forgets_writes(fences, fence, call->request->delta) ||
 		batch_builder_add(call->batch,
 		    &(struct command){.op = COMMAND_DELETE,
 			.database = SYSTEM_DATABASE,
@@ -139,14 +178,17 @@ change_fence(struct session *session, const struct frame_call *call)
 	    request->delta > FRAME_FENCE_REMOVE)
 		return frame_call_refuse(
 		    call, FRAME_STATUS_INVALID, 0, "the fence is malformed");
-	if (!may_change(session, &fence))
-		return frame_call_refuse(call, FRAME_STATUS_FORBIDDEN, 0,
-		    "a migration makes its keys read-only, which needs the "
-		    "right to delete all of them");
 	if (front_refresh(session->front, &err) != STATUS_OK) {
 		frame_read_fail(request, &err, call->out);
 		return ANSWER_REPLIED;
 	}
+	if (!may_replace(session, &fence))
+		return frame_call_refuse(call, FRAME_STATUS_FORBIDDEN, 0,
+		    "a migration makes its keys read-only, which needs the "
+		    "right to delete all of them");
+	/* Such a user can still migrate keys, so this is no refusal. */
+	if (!may_fence_libraries(session))
+		fence.flags &= (uint8_t)~FENCE_COVERS_LIBRARIES;
 	/* The client's clock may differ from the store's. */
 	if (fence.open_until_ms != 0 && fence.open_until_ms <= TIME_MS_MAX)
 		fence.open_until_ms +=

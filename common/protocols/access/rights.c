@@ -309,6 +309,13 @@ rights_fence(const struct user *user, unsigned database, struct slice start,
 }
 
 enum access
+rights_load_library(const struct user *user)
+{
+	return may_run(user, "function|load") ? ACCESS_GRANTED
+					      : ACCESS_NO_COMMAND;
+}
+
+enum access
 rights_restrict_module_write(const struct user *user, struct command *command)
 {
 	if (!may_write_module(user, command))
