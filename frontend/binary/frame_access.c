@@ -97,10 +97,12 @@ judge(const struct frame_request *request, const struct user *user,
 	switch (request->opcode) {
 	case FRAME_OPCODE_INFO:
 	case FRAME_OPCODE_SHARD:
-	case FRAME_OPCODE_IMPORT_SOURCE:
 	case FRAME_OPCODE_FENCES: /* frame_fence.c checks each fence */
 	case FRAME_OPCODE_FENCE:
 		return ACCESS_GRANTED;
+	case FRAME_OPCODE_IMPORT_SOURCE:
+		*object = slice_of_string("client|import-source");
+		return rights_import(user);
 	case FRAME_OPCODE_MOVE:
 		/* A source also gets the key of the cursor. */
 		*object = slice_of_string(frame_opcode_name(request->opcode));
@@ -235,7 +237,9 @@ frame_access_check(struct identity *identity, struct frame_call *call)
 	refusals_note(identity, access, REFUSED_ALONE, object,
 	    slice_of_string(identity_name(identity)));
 	snprintf(text, sizeof(text), "user %s %s", identity_name(identity),
-	    access_text(access));
+	    request->opcode == FRAME_OPCODE_IMPORT_SOURCE
+		? "needs the right +client|import-source to import"
+		: access_text(access));
 	return refuse(request, text, out);
 }
 

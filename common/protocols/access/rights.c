@@ -309,6 +309,13 @@ rights_fence(const struct user *user, unsigned database, struct slice start,
 }
 
 enum access
+rights_import(const struct user *user)
+{
+	return may_run(user, "client|import-source") ? ACCESS_GRANTED
+						     : ACCESS_NO_COMMAND;
+}
+
+enum access
 rights_load_library(const struct user *user)
 {
 	return may_run(user, "function|load") ? ACCESS_GRANTED

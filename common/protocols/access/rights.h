@@ -91,6 +91,9 @@ rights_write(const struct user *user, const struct command *command);
 enum access rights_fence(const struct user *user, unsigned database,
     struct slice start, struct slice end);
 
+/* Checks the permission to write behind fences, as an import does. */
+enum access rights_import(const struct user *user);
+
 /* Checks the permission for FUNCTION LOAD. */
 enum access rights_load_library(const struct user *user);
 
