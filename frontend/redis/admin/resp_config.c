@@ -53,6 +53,9 @@ struct parameter {
 
 PRINT(databases, "%u", front->limits.databases)
 PRINT(save, "%s", settings_string_or(front->settings, CONFIG_RDB_RULES, ""))
+PRINT(socket, "%s", settings_string_or(front->settings, CONFIG_TCP_SOCKET, ""))
+PRINT(socket_mode, "%s",
+    settings_string_or(front->settings, CONFIG_TCP_SOCKET_MODE, "0"))
 PRINT(maxclients, "%u", front->limits.connections_max)
 PRINT(port, "%u", server->tcp->server.tcp_port)
 PRINT(value_max, "%zu", front->limits.value_bytes_max)
@@ -101,29 +104,6 @@ print_dbfilename(const struct resp_server *server, char *out)
 	    settings_has(settings, CONFIG_RDB_FILE)
 		? strrchr(settings_string(settings, CONFIG_RDB_FILE), '/') + 1
 		: "");
-}
-
-/* A setting that is there only with a UNIX socket. */
-static void
-print_of_socket(const struct resp_server *server, enum config_key key,
-    const char *without, char *out)
-{
-	const struct settings *settings = server->tcp->front->settings;
-
-	snprintf(out, PARAMETER_BYTES_MAX, "%s",
-	    settings_string_or(settings, key, without));
-}
-
-static void
-print_socket(const struct resp_server *server, char *out)
-{
-	print_of_socket(server, CONFIG_TCP_SOCKET, "", out);
-}
-
-static void
-print_socket_mode(const struct resp_server *server, char *out)
-{
-	print_of_socket(server, CONFIG_TCP_SOCKET_MODE, "0", out);
 }
 
 /* As the store has it, for all nodes. */

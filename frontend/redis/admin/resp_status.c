@@ -48,7 +48,7 @@ add_uptime(json_t *process, long long age_ms)
 		    process, "uptime_ms", json_integer(uptime_ms + age_ms));
 }
 
-/* Adds nothing if the supervisor hangs, or is of a release before 0.7.0. */
+/* Adds nothing if the supervisor hangs. */
 static void
 add_server(json_t *facts, const char *runtime_directory)
 {
