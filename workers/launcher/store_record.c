@@ -65,6 +65,8 @@ parse_record(struct slice text, struct store_record *out)
 	out->has_events = text_take(&text, "events\n");
 	if (text_take(&text, "denials ") && text_cut(&text, '\n', &denials))
 		buffer_append_slice(&out->denials, denials);
+	if (!parse_number(&text, "seen ", &out->seen_ns))
+		out->seen_ns = 0;
 	return true;
 }
 
@@ -92,6 +94,18 @@ sum_store_id(const char *store, uint64_t fallback)
 	    : fallback;
 }
 
+static uint64_t
+find_written_ns(const char *store)
+{
+	char path[PATH_BYTES_MAX];
+	struct stat info;
+
+	path_join(path, store, NAME);
+	return stat(path, &info) == 0
+	    ? (uint64_t)redis_files_time_ns(info.st_mtim)
+	    : 0;
+}
+
 enum status
 store_record_read(
     const char *store, struct store_record *out, struct error *err)
@@ -103,6 +117,8 @@ store_record_read(
 	if (status == STATUS_OK)
 		status = store_record_decode(buffer_slice(&text), out, err);
 	buffer_deinit(&text);
+	if (status == STATUS_OK && out->seen_ns == 0)
+		out->seen_ns = find_written_ns(store);
 	/* The files of another store were copied into the directory. */
 	if (status == STATUS_OK &&
 	    sum_store_id(store, out->store) != out->store) {
@@ -135,6 +151,8 @@ store_record_encode(const struct store_record *record, struct buffer *out)
 		buffer_append_slice(out, buffer_slice(&record->denials));
 		buffer_append_byte(out, '\n');
 	}
+	if (record->seen_ns != 0)
+		buffer_printf(out, "seen %016" PRIx64 "\n", record->seen_ns);
 }
 
 uint64_t
@@ -173,6 +191,8 @@ void
 store_record_set_sources(
     struct store_record *record, const struct source sources[SOURCE_KINDS])
 {
+	if (sources[SOURCE_RDB].path != NULL)
+		record->seen_ns = 0;
 	for (size_t i = 0; i < SOURCE_KINDS; i++) {
 		if (sources[i].path == NULL)
 			continue;

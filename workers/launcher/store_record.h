@@ -18,6 +18,8 @@ struct store_record {
 		uint64_t digest;
 		uint64_t stamp;
 	} sources[SOURCE_KINDS];
+	/* When the RDB file was recorded; 0: when this record is written. */
+	uint64_t seen_ns;
 	struct buffer users; /* their names, each followed by a space */
 	uint64_t rules; /* a checksum of their rules; 0: not applied */
 	uint64_t birth_ns; /* store_record_find_birth_ns() of the original */

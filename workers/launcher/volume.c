@@ -259,6 +259,31 @@ is_put_back(const struct volume *volume, int64_t after_ns)
 	    birth_ns == store_record_find_birth_ns(volume->store);
 }
 
+static bool
+has_recorded_data(const struct volume *volume, enum source_kind kind)
+{
+	uint64_t digest = volume->record->sources[kind].digest;
+
+	return volume->sources[kind].digest == digest ||
+	    volume->sources[kind].older_digest == digest;
+}
+
+/*
+ * Returns true if an earlier start has accepted the RDB file, and nothing was
+ * saved since. The stamp cannot tell: chown, chmod and a hard link change it.
+ */
+static bool
+is_accepted(const struct volume *volume, const struct save_state *last)
+{
+	const struct source *rdb = &volume->sources[SOURCE_RDB];
+	const struct store_record *record = volume->record;
+
+	return has_recorded_data(volume, SOURCE_RDB) &&
+	    rdb->modified_ns <= (int64_t)record->seen_ns &&
+	    last->file_ms <= record->seen_ns / NS_PER_MS &&
+	    !store_check_is_copy(volume->store, record);
+}
+
 /*
  * Returns true for a restore: the RDB file is older than the last save, or is a
  * new copy of that save, or of one that precedes the store.
@@ -275,7 +300,7 @@ is_restored(const struct volume *volume)
 	/* The variable may make the saver write another file. */
 	return config->values[CONFIG_RDB_FILE].origin == CONFIG_FROM_DEFAULT &&
 	    rdb->stamp != volume->record->sources[SOURCE_RDB].stamp &&
-	    rdb->created_ns > 0 &&
+	    rdb->created_ns > 0 && !is_accepted(volume, &last) &&
 	    (created_s < last.created_s ||
 		(created_s == last.created_s &&
 		    is_put_back(volume, (int64_t)last.file_ms * NS_PER_MS)) ||
@@ -299,8 +324,7 @@ has_new_data(
 	if (!record->is_stored)
 		return (kind == SOURCE_RDB ? get_rdb_time_ns(source)
 					   : source->modified_ns) > created_ns;
-	if (source->digest != record->sources[kind].digest &&
-	    source->older_digest != record->sources[kind].digest)
+	if (!has_recorded_data(volume, kind))
 		return true;
 	if (source->stamp == record->sources[kind].stamp)
 		return false;

@@ -45,11 +45,12 @@ optional_lines_are_decoded_and_encoded(void)
 	read_golden_record(&expected);
 	buffer_printf(&expected,
 	    "birth 0000000000000102\nsaved 00000000000000ab\n"
-	    "events\ndenials -FLUSHALL -keys \n");
+	    "events\ndenials -FLUSHALL -keys \nseen 0000000000000304\n");
 	ASSERT_OK(
 	    store_record_decode(buffer_slice(&expected), &record, &err), &err);
 	CU_ASSERT_EQUAL(record.birth_ns, 0x102);
 	CU_ASSERT_EQUAL(record.saved_users, 0xab);
+	CU_ASSERT_EQUAL(record.seen_ns, 0x304);
 	CU_ASSERT_TRUE(record.has_events);
 	CU_ASSERT_TRUE(slice_equal(buffer_slice(&record.denials),
 	    slice_of_string("-FLUSHALL -keys ")));
