@@ -10,6 +10,7 @@
 #include "common/engine/types/json/value_json.h"
 #include "frontend/http/message/http_conditions.h"
 #include "frontend/http/message/http_date.h"
+#include "frontend/http/message/http_path.h"
 #include "frontend/http/message/http_problem.h"
 #include "frontend/http/message/http_ttl.h"
 
@@ -393,23 +394,30 @@ problem_write(
 /*
  * A client removes the segments "." and ".." from a Location, even if it has
  * sent them itself, and would then name another key. So they are encoded.
+ * The slashes of a raw route and of a command are parsed before decoding, and
+ * must stay.
  */
 static void
 append_location(struct buffer *out, const struct http_redirect *redirect)
 {
 	struct slice query = redirect->target;
-	struct slice path;
+	bool is_command = http_path_is_command(redirect->target);
+	struct slice path, key, database;
+	size_t route_bytes;
 	bool encodes;
 
 	(void)text_cut(&query, '?', &path);
+	key = path;
+	route_bytes =
+	    http_path_cut_raw(&key, &database) ? path.size - key.size : 1;
 	encodes = text_has_item(path, '/', slice_of_string(".")) ||
 	    text_has_item(path, '/', slice_of_string(".."));
 	buffer_printf(out, "Location: %s", redirect->origin);
 	for (size_t i = 0; i < redirect->target.size; i++) {
 		uint8_t byte = redirect->target.data[i];
 
-		if (encodes && i > 0 && i < path.size &&
-		    (byte == '.' || byte == '/'))
+		if (encodes && i >= route_bytes && i < path.size &&
+		    (byte == '.' || (byte == '/' && !is_command)))
 			buffer_printf(out, "%%%02X", byte);
 		else
 			buffer_append_byte(out, byte);
