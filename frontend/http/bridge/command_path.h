@@ -4,7 +4,8 @@
  *
  * The words are the segments of the path, the body unless it is empty, and the
  * names and nonempty values of the query. The parameters `db` and `consistency`
- * are the node's own, and are left out.
+ * are the node's own, and are left out. An option without a value, such as NX,
+ * is refused where it would take the place of an empty body.
  *
  * Threads  Pure.
  */

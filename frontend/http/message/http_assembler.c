@@ -514,8 +514,13 @@ body_limit_set(struct http_assembler *assembler)
 {
 	const struct http_limits *limits = assembler->limits;
 	uint64_t *max = &assembler->body_bytes_max;
+	enum http_verb verb = assembler->request.verb;
 
-	switch (assembler->request.verb) {
+	/* The body is a word of the command, with any method. */
+	if (verb == HTTP_VERB_GET &&
+	    http_path_is_command(assembler->request.target))
+		verb = HTTP_VERB_POST;
+	switch (verb) {
 	case HTTP_VERB_PUT:
 	case HTTP_VERB_PATCH:
 		*max = limits->value_bytes_max;
