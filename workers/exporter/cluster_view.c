@@ -13,8 +13,6 @@
 #include "common/os/file.h"
 #include "common/os/path.h"
 
-/* 64 members with all that can be said of them take a quarter. */
-
 static bool
 is_fresh(const char *path, uint64_t now_ms)
 {

@@ -14,6 +14,7 @@
 
 #include "workers/launcher/translation.h"
 
+#define NS_PER_MS INT64_C(1000000)
 #define NS_PER_SECOND INT64_C(1000000000)
 
 enum source_kind {

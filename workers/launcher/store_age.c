@@ -9,8 +9,6 @@
 #include "workers/launcher/redis_files.h"
 #include "storaged/manifest/manifest.h"
 
-#define NS_PER_MS 1000000
-
 static enum status
 take_first_stamp(void *context, uint64_t first_sequence, uint64_t count,
     struct slice payload, struct error *err)

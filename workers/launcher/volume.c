@@ -21,7 +21,6 @@
 #include "supervisor/resources/data_directory.h"
 
 #define CHOICE_BYTES 16
-#define NS_PER_MS 1000000
 
 static const char *const source_words[] = {"rdb", "aof"};
 

@@ -119,7 +119,6 @@ sharder_state_stop(struct sharder_state *state)
 	sharder_state_wake(state);
 }
 
-/* All threads poll at the same moment, so the processes wake less often. */
 bool
 sharder_state_start_thread(
     pthread_t *thread, void *(*run)(void *), void *context)
@@ -135,6 +134,7 @@ sharder_state_start_thread(
 	return is_started;
 }
 
+/* All threads poll at the same moment, so the processes wake less often. */
 uint64_t
 sharder_state_next_poll_ms(void)
 {

@@ -374,12 +374,11 @@ http_batch_write_result(struct buffer *out, enum command_op op,
 		break;
 	default:
 		/* A new deadline is a write, so it gives the key a new tag. */
+		buffer_printf(out, "{\"changed\":%s",
+		    result->affected ? "true" : "false");
 		if (result->affected)
-			buffer_printf(out,
-			    "{\"changed\":true,\"etag\":\"%" PRIu64 "\"}",
-			    sequence);
-		else
-			buffer_printf(out, "{\"changed\":false}");
+			http_reply_etag(out, ',', sequence);
+		buffer_append_byte(out, '}');
 	}
 }
 
