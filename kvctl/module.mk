@@ -105,6 +105,7 @@ $(call library,kvctl,\
     migrate/stream/document_reader.c migrate/stream/edit_commands.c \
     migrate/stream/edit_support.c migrate/stream/edited_documents.c \
     migrate/stream/json_edit.c migrate/stream/stream_applier.c \
+    migrate/stream/stream_preview.c \
     migrate/target/command_batch.c migrate/target/deadline.c \
     migrate/target/deadline_pass.c migrate/target/edit_script.c \
     migrate/target/function_libraries.c migrate/target/import_mark.c \

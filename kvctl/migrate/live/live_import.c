@@ -5,6 +5,7 @@
 #include "kvctl/migrate/target/deadline.h"
 #include "kvctl/migrate/target/deadline_pass.h"
 #include "kvctl/migrate/stream/document_reader.h"
+#include "kvctl/migrate/stream/stream_preview.h"
 #include "kvctl/migrate/source/replica_link.h"
 
 #define TURN_MS 200
@@ -44,6 +45,7 @@ live_import_leave_stream(struct live_import *live)
 {
 	char left_out[200];
 
+	live_import_end_preview(live);
 	live_documents_close(live);
 	if (live->applier == NULL)
 		return;
@@ -150,11 +152,54 @@ step(struct live_import *live, uint64_t timeout_ms, struct error *err)
 	    live->applier, &live->bytes, live->received_ms, err);
 }
 
+void
+live_import_begin_preview(struct live_import *live)
+{
+	/* Before Redis 7.0, min-replicas-to-write does not stop scripts. */
+	live->preview = stream_preview_create(&live->reader,
+	    stream_applier_count(live->applier).position,
+	    live->facts.major < 7);
+}
+
+void
+live_import_end_preview(struct live_import *live)
+{
+	stream_preview_close(live->preview);
+	live->preview = NULL;
+}
+
+uint64_t
+live_import_position(const struct live_import *live)
+{
+	return live->preview != NULL
+	    ? stream_preview_position(live->preview)
+	    : stream_applier_count(live->applier).position;
+}
+
+static enum status
+step_preview(struct live_import *live, uint64_t timeout_ms, struct error *err)
+{
+	struct replica_state state;
+	bool has_write;
+
+	if (stream_preview_step(live->preview, timeout_ms, &has_write, err) !=
+	    STATUS_OK)
+		return err->code;
+	/* That write may depend on the deletions before it. */
+	if (has_write)
+		live_import_end_preview(live);
+	replica_link_look(live->link, &state);
+	return state.phase == REPLICA_FAILED ? error_copy(err, &state.failure)
+					     : STATUS_OK;
+}
+
 enum status
 live_import_step(
     struct live_import *live, uint64_t timeout_ms, struct error *err)
 {
-	enum status status = step(live, timeout_ms, err);
+	enum status status = live->preview != NULL
+	    ? step_preview(live, timeout_ms, err)
+	    : step(live, timeout_ms, err);
 
 	live_import_show(live);
 	if (status != STATUS_CONFLICT)

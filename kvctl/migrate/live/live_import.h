@@ -31,6 +31,7 @@
 
 struct live_group;
 struct replica_link;
+struct stream_preview;
 
 /* The JSON documents that the stream has edited, and the passes over them. */
 struct live_documents {
@@ -78,6 +79,9 @@ struct live_import {
 	uint64_t dropped; /* the spool has nothing before */
 
 	struct write_gate gate; /* of the source, for the switch */
+	/* Set while the stream is read, but not applied. */
+	struct stream_preview *preview;
+	uint64_t commands_at_open; /* applied when the node admitted clients */
 	unsigned replica_count; /* of the source, when the switch began */
 	bool has_export_key; /* the switch has written it to the source */
 	bool is_deciding; /* that the switch is done */
@@ -199,6 +203,17 @@ enum status live_import_step(struct live_import *live, uint64_t timeout_ms,
 /* One step of each import. Waits briefly if none of them has input. */
 enum status
 live_import_step_all(struct live_group *group, struct error *err) MUST_CHECK;
+
+/*
+ * For a source that refuses writes: later steps apply nothing until the stream
+ * has a write, or live_import_end_preview() is called. The applier must be
+ * flushed.
+ */
+void live_import_begin_preview(struct live_import *live);
+void live_import_end_preview(struct live_import *live);
+
+/* Returns the offset up to which the node has the writes of the stream. */
+uint64_t live_import_position(const struct live_import *live);
 
 /* Goes over all keys once (deadline_pass.h), beside the stream if one runs. */
 enum status live_import_pass(struct live_import *live, uint64_t horizon_ms,

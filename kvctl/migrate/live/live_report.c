@@ -34,7 +34,7 @@ live_import_measure(const struct live_import *live)
 	if (live->applier == NULL)
 		return (struct live_lag){0};
 	end = spool_look(live->spool).end;
-	position = stream_applier_count(live->applier).position;
+	position = live_import_position(live);
 	if (end <= position)
 		return (struct live_lag){0};
 	return (struct live_lag){.bytes = end - position,

@@ -127,8 +127,7 @@ take_rest(struct live_import *live, struct error *err)
 		if (live_import_step(live, TURN_MS, err) != STATUS_OK)
 			return err->code;
 		if (is_same_stream && live_documents_pending(live) == 0 &&
-		    stream_applier_count(live->applier).position >=
-			source.offset)
+		    live_import_position(live) >= source.offset)
 			return live_documents_check(live, err);
 		if (live->group->extends_pause &&
 		    live->documents.read_bytes > read_bytes &&
@@ -201,6 +200,23 @@ stand_still(struct live_group *group, struct error *err)
 				   : status;
 }
 
+/*
+ * Unlike a paused source, a refusing one still expires and evicts keys. Those
+ * deletions must not hit what clients write to the node. They stay in the
+ * spool, because a cancelled cutover needs them.
+ */
+static enum status
+prepare_opening(struct live_import *live, struct error *err)
+{
+	if (pause_writes(live, err) != STATUS_OK ||
+	    stream_applier_flush(live->applier, err) != STATUS_OK)
+		return err->code;
+	live->commands_at_open = stream_applier_count(live->applier).commands;
+	if (live->gate.is_refusing)
+		live_import_begin_preview(live);
+	return STATUS_OK;
+}
+
 static enum status
 open_node(struct live_group *group, uint64_t ms, struct error *err)
 {
@@ -232,7 +248,8 @@ await_clients(struct live_group *group, struct error *err)
 	const struct live_import *live = group->imports;
 	struct switch_question question;
 
-	if (renew_cutover(group, err) != STATUS_OK)
+	if (for_all(group, prepare_opening, err) != STATUS_OK ||
+	    renew_cutover(group, err) != STATUS_OK)
 		return err->code;
 	switch_question_ask(&question, live->kvctl);
 	import_print(
@@ -272,6 +289,26 @@ apply_last_writes(struct live_import *live, struct error *err)
 	    stream_applier_flush(live->applier, err) != STATUS_OK)
 		return err->code;
 	return target_set_flush(&live->targets, err);
+}
+
+/* Both sides have acknowledged their writes, so neither can be preferred. */
+static enum status
+report_overlap(struct live_import *live, struct error *err)
+{
+	uint64_t count = stream_applier_count(live->applier).commands -
+	    live->commands_at_open;
+	bool has_writes = false;
+
+	if (count > 0 &&
+	    target_fences_find_writes(&live->targets, &has_writes, err) !=
+		STATUS_OK)
+		return err->code;
+	if (has_writes)
+		kvctl_shortfall("%s accepted writes during the cutover, and "
+				"%" PRIu64 " of its commands may have "
+				"overwritten newer writes of clients",
+		    live->master.endpoint, count);
+	return STATUS_OK;
 }
 
 static enum status
@@ -529,6 +566,7 @@ go_back(struct live_group *group, const struct error *failure)
 		    err.text);
 	stops |= is_node_lost;
 	FOR_EACH_IMPORT(live, group) {
+		live_import_end_preview(live);
 		reopen(live);
 		stops |= live->applier == NULL;
 	}
@@ -619,6 +657,7 @@ live_import_switch(struct live_group *group)
 	    await_clients(group, &err) != STATUS_OK ||
 	    for_all(group, refuse_writes, &err) != STATUS_OK ||
 	    for_all(group, apply_last_writes, &err) != STATUS_OK ||
+	    for_all(group, report_overlap, &err) != STATUS_OK ||
 	    live_group_check_layout(group, &err) != STATUS_OK ||
 	    for_all(group, live_documents_end, &err) != STATUS_OK)
 		return go_back(group, &err);
