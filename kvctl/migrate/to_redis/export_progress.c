@@ -10,6 +10,9 @@
 #include "common/codec/decimal.h"
 
 #define HEADER "kvctl 1 "
+#define ALL_DATABASES "w"
+#define ONE_DATABASE "o"
+#define OWNER_DIGITS (EXPORT_OWNER_BYTES - 1)
 
 bool
 export_progress_set_key(struct export_progress *place, struct slice key)
@@ -32,32 +35,32 @@ append_number(struct buffer *out, uint64_t number)
 void
 export_progress_encode(const struct export_progress *place, struct buffer *out)
 {
-	/* The owner is set for each transaction. */
-	buffer_printf(out, HEADER "%0*d %s %s %s", EXPORT_OWNER_BYTES, 0,
+	bool has_one = place->only_database >= 0;
+
+	/* The owner's digits are set for each transaction. */
+	buffer_printf(out, HEADER "%s%0*d %s %s %s",
+	    has_one ? ONE_DATABASE : ALL_DATABASES, OWNER_DIGITS, 0,
 	    place->feed[0] != '\0' ? place->feed : "-",
 	    place->store[0] != '\0' ? place->store : "-",
 	    place->deletes ? "all" : "-");
 	append_number(out, place->since);
 	append_number(out, place->again);
-	if (place->since == EXPORT_NOT && place->only_database >= 0) {
-		buffer_printf(out, " %d only", place->only_database);
-		return;
-	}
-	buffer_printf(out, " %u ", place->database);
+	buffer_printf(
+	    out, " %d ", has_one ? place->only_database : place->database);
 	buffer_append(out, place->key, place->key_size);
 }
 
 void
 export_progress_set_owner(struct buffer *text, struct export_owner owner)
 {
-	char word[EXPORT_OWNER_BYTES + 1];
+	char word[OWNER_DIGITS + 1];
 
 	CHECK(buffer_size(text) > strlen(HEADER) + EXPORT_OWNER_BYTES);
-	snprintf(word, sizeof(word), "w%05" PRIx32 "%04" PRIx32 "%06" PRIx32,
+	snprintf(word, sizeof(word), "%05" PRIx32 "%04" PRIx32 "%06" PRIx32,
 	    owner.process & EXPORT_PROCESS_MASK, owner.run & EXPORT_RUN_MASK,
 	    owner.writes & EXPORT_WRITES_MASK);
-	memcpy(text->data + text->start + strlen(HEADER), word,
-	    EXPORT_OWNER_BYTES);
+	memcpy(
+	    text->data + text->start + strlen(HEADER) + 1, word, OWNER_DIGITS);
 }
 
 bool
@@ -66,10 +69,11 @@ export_progress_find_owner(struct slice text, struct export_owner *out)
 	char word[EXPORT_OWNER_BYTES + 1];
 	uint64_t number;
 
-	if (!text_take(&text, HEADER "w"))
+	if (!text_take(&text, HEADER ALL_DATABASES) &&
+	    !text_take(&text, HEADER ONE_DATABASE))
 		return false;
 	text_copy(word, EXPORT_OWNER_BYTES, text);
-	if (strspn(word, "0123456789abcdef") != EXPORT_OWNER_BYTES - 1)
+	if (strspn(word, "0123456789abcdef") != OWNER_DIGITS)
 		return false;
 	number = strtoull(word, NULL, 16);
 	*out = (struct export_owner){.process = (uint32_t)(number >> 40),
@@ -126,12 +130,9 @@ export_progress_decode(struct slice text, struct export_progress *place)
 	place->database = (uint8_t)database;
 	place->deletes = deletes[0] != '\0';
 	place->only_database =
-	    place->since == EXPORT_NOT && text.size > 0 ? place->database : -1;
-	if (!export_progress_set_key(place, text))
-		return false;
-	if (place->only_database >= 0)
-		place->key_size = 0;
-	return true;
+	    owner[0] == ONE_DATABASE[0] ? place->database : -1;
+	place->has_all_databases = owner[0] == ALL_DATABASES[0];
+	return export_progress_set_key(place, text);
 }
 
 void

@@ -5,9 +5,9 @@
  *
  * Format  "kvctl 1 OWNER FEED STORE DELETES SINCE AGAIN DATABASE KEY" in
  *         the Redis. An absent field is "-", and the key is not escaped.
- *         OWNER is "w" and the fields of struct export_owner, in 5, 4 and 6
- *         hexadecimal digits. Release 0.7.0 writes 16 random digits there.
- *         Without a SINCE, a KEY means that only DATABASE is exported.
+ *         OWNER is a letter and the fields of struct export_owner, in 5, 4
+ *         and 6 hexadecimal digits. The letter is "o" if only DATABASE is
+ *         exported, and else "w". Release 0.7.0 writes 16 random digits there.
  */
 #ifndef KVCTL_MIGRATE_TO_REDIS_EXPORT_PROGRESS_H
 #define KVCTL_MIGRATE_TO_REDIS_EXPORT_PROGRESS_H
@@ -41,8 +41,8 @@ struct export_progress {
 	uint8_t database;
 	size_t key_size;
 	uint8_t key[KEY_BYTES_MAX + 1]; /* a scan continues after a key */
-	/* The only database exported, or -1. Not saved while `since` is set. */
-	int only_database;
+	int only_database; /* the only one that is exported, or -1 */
+	bool has_all_databases; /* as decoded; release 0.7.0 does not say */
 	uint64_t known_ms; /* when no later change was known; not saved */
 };
 

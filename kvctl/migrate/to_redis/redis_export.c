@@ -163,6 +163,9 @@ check_database(struct redis_export *export, bool *found, struct error *err)
 	int only = export->now.only_database;
 	struct redis_databases databases;
 
+	/* Only database 0 has the position of all, so it stands for that. */
+	if (export->now.has_all_databases && export->options.database > 0)
+		only = 0;
 	if (!*found || only < 0 || only == export->options.database)
 		return STATUS_OK;
 	if (redis_server_databases(export->target.client, &databases, err) !=

@@ -57,20 +57,24 @@ it_is_written_as_specified_and_read_again(void)
 	buffer_clear(&out, SIZE_MAX);
 	export_progress_encode(&place, &out);
 	CU_ASSERT_TRUE(slice_equal(buffer_slice(&out),
-	    slice_of_string("kvctl 1 0000000000000000 - - - - - 0 ")));
+	    slice_of_string("kvctl 1 w000000000000000 - - - - - 0 ")));
 	/* Release 0.7.0 writes such an owner. */
+	buffer_replace(
+	    &out, slice_of_string("kvctl 1 0000000000000000 - - - - - 0 "));
 	CU_ASSERT_FALSE(export_progress_find_owner(buffer_slice(&out), &owner));
 	CU_ASSERT_TRUE(export_progress_decode(buffer_slice(&out), &got));
 	CU_ASSERT_STRING_EQUAL(got.feed, "");
 	CU_ASSERT_EQUAL(got.since, EXPORT_NOT);
 	CU_ASSERT_EQUAL(got.again, EXPORT_NOT);
 	CU_ASSERT_EQUAL(got.only_database, -1);
+	CU_ASSERT_FALSE(got.has_all_databases);
 
 	place.only_database = 5;
+	place.since = 7;
 	buffer_clear(&out, SIZE_MAX);
 	export_progress_encode(&place, &out);
 	CU_ASSERT_TRUE(slice_equal(buffer_slice(&out),
-	    slice_of_string("kvctl 1 0000000000000000 - - - - - 5 only")));
+	    slice_of_string("kvctl 1 o000000000000000 - - - 7 - 5 ")));
 	CU_ASSERT_TRUE(export_progress_decode(buffer_slice(&out), &got));
 	CU_ASSERT_EQUAL(got.only_database, 5);
 	CU_ASSERT_EQUAL(got.key_size, 0);
