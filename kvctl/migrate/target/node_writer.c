@@ -584,6 +584,8 @@ try_commit(void *context, struct redis_client *client, struct error *err)
 			transaction->is_committed = transaction->count == 0 ||
 			    !slice_equal(
 				mark->text, buffer_slice(&writer->mark_text));
+			transaction->has_lost_replies =
+			    transaction->is_committed && transaction->count > 0;
 		} else if (!slice_equal(
 			       mark->text, buffer_slice(&writer->mark_text))) {
 			return explain_mark(writer, mark->text, err);
@@ -620,6 +622,7 @@ node_writer_commit(struct node_writer *writer, struct transaction *transaction,
 	enum status status;
 
 	transaction->is_committed = false;
+	transaction->has_lost_replies = false;
 	transaction->failed_count = 0;
 	/* A limit may be set at any time, and is harmless after the cutover. */
 	if (mark != NULL && mark->phase == IMPORT_FOLLOWING &&

@@ -86,6 +86,7 @@ struct transaction {
 
 	/* The results: */
 	bool is_committed;
+	bool has_lost_replies; /* so `failed_count` is unknown */
 	uint32_t failed_count;
 	uint32_t failed_index; /* of the first; UINT32_MAX: of no single one */
 };

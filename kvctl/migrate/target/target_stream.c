@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/codec/decimal.h"
+#include "kvctl/cli/kvctl.h"
 
 /* A batch of this size is full. */
 #define BATCH_BYTES (1u << 20)
@@ -81,6 +82,11 @@ write_part(struct target_stream *stream, uint32_t cut, struct transaction *out,
 		out->script = edit_script;
 	status = node_writer_commit(&stream->target->writer, out, err);
 	out->mark = NULL;
+	if (out->has_lost_replies)
+		kvctl_warn("the replies to %" PRIu32 " commands were lost, so "
+			   "a failure among them would go unnoticed; if the "
+			   "source is running, --compare all checks the copy",
+		    out->count);
 	if (out->is_committed) {
 		stream->is_mark_due = false;
 		stream->written += end->commands;
