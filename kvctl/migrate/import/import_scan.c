@@ -57,6 +57,13 @@ raise_fences(struct import_scan *scan, const bool *has_keys, struct error *err)
 	return scan_fences_raise(&scan->fences, is_target, err);
 }
 
+bool
+import_scan_is_fenced(struct import_scan *scan)
+{
+	scan->fences.pattern.mark_key = slice_of_string(scan->name);
+	return scan->was_there && scan_fences_exist(&scan->fences);
+}
+
 enum status
 import_scan_fence_copy(struct import_scan *scan,
     const struct import_contents *contents, struct error *err)

@@ -41,6 +41,9 @@ enum exit_code import_scan_copy(const struct kvctl *kvctl, const char *url,
 /* Also lets clients write again, unless a later run has to resume. */
 void import_scan_deinit(struct import_scan *scan);
 
+/* Returns true if the keys that an earlier run wrote are still read-only. */
+bool import_scan_is_fenced(struct import_scan *scan);
+
 /* Fences the databases that the copy has. An earlier run may have made it. */
 enum status import_scan_fence_copy(struct import_scan *scan,
     const struct import_contents *contents, struct error *err) MUST_CHECK;

@@ -18,6 +18,7 @@
 #include "kvctl/migrate/import/import_redis.h"
 #include "kvctl/migrate/loader/command_file.h"
 #include "kvctl/migrate/loader/import_indexes.h"
+#include "kvctl/migrate/loader/import_position.h"
 #include "kvctl/migrate/loader/import_replace.h"
 #include "kvctl/migrate/loader/import_run.h"
 #include "kvctl/migrate/import/import_scan.h"
@@ -295,6 +296,24 @@ write_file(struct import_options options, struct import_scan *scan,
 	    : kvctl_refuse(&err);
 }
 
+/*
+ * Without its fence, the keys before the position may be gone. The position is
+ * removed first, so that a new fence does not make it valid again.
+ */
+static void
+choose_scan_start(struct import_options *options, struct import_scan *scan)
+{
+	struct import_position position;
+
+	if (options->is_dry_run)
+		return;
+	options->goes_on = import_scan_is_fenced(scan);
+	if (options->goes_on)
+		return;
+	import_position_init(&position, options);
+	import_position_remove(&position);
+}
+
 static enum exit_code
 write_scan(struct import_options *options, struct import_scan *scan)
 {
@@ -306,7 +325,7 @@ write_scan(struct import_options *options, struct import_scan *scan)
 		    "--replace would also delete the keys of the Redis "
 		    "Cluster's other masters; empty the node first instead");
 	options->path = scan->path;
-	options->goes_on = scan->was_there;
+	choose_scan_start(options, scan);
 	code = write_file(*options, scan, &counts);
 	scan->has_written = counts.written > 0 || counts.can_resume;
 	if (code == EXIT_DONE && !options->is_dry_run)

@@ -79,6 +79,20 @@ scan_fences_raise(
 	return STATUS_OK;
 }
 
+bool
+scan_fences_exist(const struct scan_fences *fences)
+{
+	struct buffer own = {0};
+	struct error ignored;
+	bool exist;
+
+	FOR_EACH_TARGET(target, fences->targets)
+		(void)list_own(fences, &target->writer.link, &own, &ignored);
+	exist = buffer_size(&own) > 0;
+	buffer_deinit(&own);
+	return exist;
+}
+
 static enum status
 remove_own(
     const struct scan_fences *fences, struct node_link *link, struct error *err)

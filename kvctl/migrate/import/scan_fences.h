@@ -24,6 +24,9 @@ struct scan_fences {
 enum status scan_fences_raise(struct scan_fences *fences, const bool *is_target,
     struct error *err) MUST_CHECK;
 
+/* Returns true if a target has a fence of this source; false on an error. */
+bool scan_fences_exist(const struct scan_fences *fences);
+
 /* Removes all fences of this source, also those of earlier runs. */
 enum status
 scan_fences_remove(struct scan_fences *fences, struct error *err) MUST_CHECK;
