@@ -208,6 +208,11 @@ add_keyed(struct command_file *file, struct file_command *command,
 			: "has keys in several hash slots, which shards "
 			  "refuse; give those keys one {tag}",
 		    err);
+	if ((keys.end - keys.first) % keys.step != 0)
+		return refuse(command,
+		    "has the wrong number of arguments; quote a value that "
+		    "contains spaces",
+		    err);
 	command->words = part;
 	command->count = 1 + keys.step;
 	for (uint32_t i = keys.first; i < keys.end; i += keys.step) {
