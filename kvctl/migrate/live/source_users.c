@@ -83,10 +83,9 @@ check_exposure(
 	if (user->needs_no_password)
 		return error_set(err, STATUS_INVALID,
 		    "it has nopass, so any client could log in");
-	if (arguments_has(pass->kvctl->arguments, OPTION_DB) &&
-	    pass->kvctl->database != pass->source->address->database)
+	if (pass->source->address->database >= 0)
 		return error_set(err, STATUS_INVALID,
-		    "its rules would not limit it to the database of --db");
+		    "its rules would not limit it to the imported database");
 	return STATUS_OK;
 }
 
