@@ -48,6 +48,7 @@ enum opcode {
 /* Of a remark that is kept. */
 #define REMARK_BYTES_MAX 64
 #define STORE_ID_FIELD "kvstore-id"
+#define PART_FIELD "kvstore-part"
 #define INDEX_FIELD "kvstore-index-" /* and the database */
 #define OMITTED_INDEX_FIELD "kvstore-omitted-index"
 #define DRAGONFLY_FIELD "df-ver"
@@ -225,6 +226,8 @@ keep_remark(struct rdb_file *file, struct slice name, struct slice value)
 		buffer_append_slice(&file->writer, value);
 	} else if (is_field(name, STORE_ID_FIELD)) {
 		buffer_replace(&file->store_id, value);
+	} else if (is_field(name, PART_FIELD)) {
+		file->is_part = true;
 	} else if (is_field(name, "ctime")) {
 		(void)decimal_parse(value, &file->created_s);
 	} else if (is_field(name, "repl-stream-db")) {
@@ -505,6 +508,12 @@ rdb_file_append_index(
 
 	snprintf(name, sizeof(name), INDEX_FIELD "%u", database);
 	append_remark(out, name, script);
+}
+
+void
+rdb_file_append_part(struct buffer *out)
+{
+	append_remark(out, PART_FIELD, slice_of_string("yes"));
 }
 
 void

@@ -42,6 +42,7 @@ struct rdb_file {
 	struct buffer writer; /* "redis-ver 7.0.15", if the file says so */
 	int64_t created_s; /* when Redis began to write it; 0: unknown */
 	struct buffer store_id; /* of the store that exported it, if any */
+	bool is_part; /* of that store; known at the end of the file */
 	/* Selected in the replication stream after the file. */
 	int64_t stream_database;
 	bool is_dragonfly_shard; /* which cannot be read */
@@ -108,6 +109,9 @@ void rdb_file_append_store_id(struct buffer *out, struct slice id);
  */
 void rdb_file_append_index(
     struct buffer *out, unsigned database, struct slice script);
+
+/* Records that the file has only a part of its store. */
+void rdb_file_append_part(struct buffer *out);
 
 /* Records that the file lacks a search index, which counts as module data. */
 void rdb_file_append_omitted_index(struct buffer *out, struct slice name);

@@ -246,6 +246,8 @@ export_writer_finish(struct export_writer *writer, struct error *err)
 	if (export_writer_flush(writer, err) != STATUS_OK ||
 	    (writer->is_rdb && lower_version(writer, err) != STATUS_OK))
 		return err->code;
+	if (writer->is_rdb && !writer->is_whole_store)
+		rdb_file_append_part(&writer->output);
 	if (writer->is_rdb)
 		export_rdb_end(&writer->rdb, &writer->output);
 	else

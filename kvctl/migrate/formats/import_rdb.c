@@ -123,6 +123,12 @@ import_rdb_place(const struct import_rdb *rdb)
 	    .is_library = rdb->file.is_library};
 }
 
+bool
+import_rdb_is_part(const struct import_rdb *rdb)
+{
+	return rdb->file.is_part;
+}
+
 const struct import_contents *
 import_rdb_contents(struct import_rdb *rdb)
 {

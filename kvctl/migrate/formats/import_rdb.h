@@ -52,6 +52,9 @@ enum import_found import_rdb_next(
 /* Its line is where the key begins that was found last, or the damage. */
 struct import_offset import_rdb_place(const struct import_rdb *rdb);
 
+/* Returns true if the file says that it has only a part of a store. */
+bool import_rdb_is_part(const struct import_rdb *rdb);
+
 /* Returns a summary of the file's contents read so far. */
 const struct import_contents *import_rdb_contents(struct import_rdb *rdb);
 

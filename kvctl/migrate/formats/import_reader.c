@@ -193,7 +193,8 @@ import_reader_dump(const struct import_reader *reader)
 bool
 import_reader_has_whole_store(const struct import_reader *reader)
 {
-	return reader->rdb != NULL || reader->json.has_whole_store;
+	return reader->rdb != NULL ? !import_rdb_is_part(reader->rdb)
+				   : reader->json.has_whole_store;
 }
 
 /* Returns true if the first word of the first line is the name of a command. */

@@ -520,7 +520,8 @@ finish(struct import *import, enum status status, const struct error *err)
 	if (!import->options->is_dry_run ||
 	    import_is_check(import->options->kvctl))
 		report_remarks(import);
-	counts->has_whole_store = import_reader_has_whole_store(import->reader);
+	counts->has_whole_store =
+	    counts->is_whole && import_reader_has_whole_store(import->reader);
 	counts->seconds = progress_seconds(&import->progress);
 	/* A resumed import would skip the keys that were evicted. */
 	counts->can_resume = !counts->is_read && has_position &&
