@@ -333,7 +333,7 @@ write_scan(struct import_options *options, struct import_scan *scan)
 	if (counts.can_resume)
 		import_print(
 		    "the import is not complete; run it again to resume");
-	else if (counts.is_read || options->is_dry_run)
+	else if (options->is_dry_run ? !scan->was_there : counts.is_read)
 		import_scan_end(scan);
 	if (code == EXIT_DONE && scan->is_part && !options->is_dry_run &&
 	    !has_option(options, OPTION_PARTIAL))
