@@ -90,7 +90,10 @@ check_syntax(const struct import_command *command, struct error *err)
 	return IMPORT_ITEM;
 }
 
-/* Conditions, counters and appends depend on what the first run has left. */
+/*
+ * Conditions, counters and appends depend on what the first run has left. So
+ * does EXPIRE, whose key a later command may create.
+ */
 static bool
 is_repeatable(const struct import_command *command)
 {
@@ -102,8 +105,6 @@ is_repeatable(const struct import_command *command)
 			command_names_have("EX PX EXAT PXAT", words[3]));
 	if (is_named(command, "ZADD"))
 		return !command_names_have("NX XX GT LT CH INCR", words[2]);
-	if (is_named(command, "EXPIRE PEXPIRE EXPIREAT PEXPIREAT"))
-		return command->count == 3;
 	if (is_named(command, "JSON.SET"))
 		return command->count == 4 &&
 		    command_names_have("$ .", words[2]);
