@@ -9,8 +9,10 @@
 
 #include "common/base/slice.h"
 
-/* The prefix of marks, and of the positions in files of commands. */
+/* The prefix of marks. */
 #define IMPORT_MARK_PREFIX "kvctl:import:"
+/* The prefix of the positions in files of commands. */
+#define IMPORT_COMMANDS_PREFIX "kvctl:commands:"
 /* The prefix of the records of edited documents. */
 #define IMPORT_EDITS_PREFIX "kvctl:import-edits:"
 /* How the value of a mark begins. */
@@ -20,6 +22,7 @@ static inline bool
 import_key_is_reserved(struct slice key)
 {
 	return slice_starts_with(key, slice_of_string(IMPORT_MARK_PREFIX)) ||
+	    slice_starts_with(key, slice_of_string(IMPORT_COMMANDS_PREFIX)) ||
 	    slice_starts_with(key, slice_of_string(IMPORT_EDITS_PREFIX));
 }
 

@@ -8,14 +8,14 @@
 
 #include "common/base/mem.h"
 #include "common/codec/checksum.h"
+#include "common/engine/command/import_keys.h"
 #include "common/os/random.h"
 #include "kvctl/migrate/formats/import_input.h"
 #include "kvctl/migrate/loader/import_replace.h"
 
 /* Fewer repeatable commands are not worth a record. */
 #define RECORDED_COMMANDS_MIN 4000
-#define RECORD_PREFIX "kvctl:commands:"
-#define NAME_BYTES (sizeof(RECORD_PREFIX) + 16)
+#define NAME_BYTES (sizeof(IMPORT_COMMANDS_PREFIX) + 16)
 
 void
 command_targets_deinit(struct command_targets *targets)
@@ -62,7 +62,7 @@ name_import(const struct import_options *options,
 		facts[0] = info.st_ino;
 	else
 		random_fill(facts, sizeof(facts));
-	snprintf(out, NAME_BYTES, RECORD_PREFIX "%016" PRIx64,
+	snprintf(out, NAME_BYTES, IMPORT_COMMANDS_PREFIX "%016" PRIx64,
 	    checksum64(slice_of(facts, sizeof(facts)), 0));
 }
 
