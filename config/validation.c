@@ -4,6 +4,7 @@
 
 #include "common/base/text.h"
 #include "common/codec/placeholder.h"
+#include "common/codec/secret_line.h"
 #include "common/codec/save_rules.h"
 #include "config/announce.h"
 #include "config/cluster.h"
@@ -215,7 +216,7 @@ check_password(
 	struct slice password = slice_of_string(config_text(config, key));
 	char name[CONFIG_NAME_BYTES_MAX];
 
-	if (text_skip_whitespace(password).size == 0)
+	if (secret_line_trim(password).size == 0)
 		(void)error_set(err, STATUS_INVALID, "the password is blank");
 	else if (placeholder_check_password(password, err) == STATUS_OK)
 		return STATUS_OK;

@@ -1,6 +1,7 @@
 #include "common/codec/placeholder.h"
 
 #include "common/base/text.h"
+#include "common/codec/secret_line.h"
 
 static bool
 is_enclosed(struct slice text, const char *start, const char *end)
@@ -25,10 +26,8 @@ is_bare_variable(struct slice text)
 enum status
 placeholder_check_password(struct slice password, struct error *err)
 {
-	struct slice text = text_skip_whitespace(password);
+	struct slice text = secret_line_trim(password);
 
-	while (text.size > 0 && isspace(text.data[text.size - 1]))
-		text.size--;
 	if (!is_enclosed(text, "${", "}") && !is_enclosed(text, "$(", ")") &&
 	    !is_enclosed(text, "{{", "}}") && !is_bare_variable(text))
 		return STATUS_OK;

@@ -9,6 +9,9 @@
 #include "common/base/slice.h"
 #include "common/base/status.h"
 
+/* The limit of a file that a node's settings name. */
+#define SECRET_LINE_FILE_BYTES_MAX 4096u
+
 /*
  * Appends the only line that is not blank, without byte-order mark and line
  * end, as UTF-8. INVALID if there is none or the file cannot be decoded, and

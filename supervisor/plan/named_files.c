@@ -9,10 +9,9 @@
 
 #include "common/base/buffer.h"
 #include "common/base/check.h"
-#include "common/base/text.h"
 #include "common/codec/checksum.h"
-#include "common/codec/encoding.h"
 #include "common/codec/placeholder.h"
+#include "common/codec/secret_line.h"
 #include "common/os/file.h"
 #include "common/os/memory_file.h"
 #include "common/os/read_right.h"
@@ -22,7 +21,6 @@
 #include "config/place.h"
 #include "config/source.h"
 
-#define TOKEN_FILE_BYTES_MAX 4096
 #define PATH_BYTES 32
 
 static const enum config_key keys[] = {CONFIG_PORT_TLS_CERTIFICATE,
@@ -154,26 +152,17 @@ named_files_copy(const char *path)
 	return fd;
 }
 
-/* Returns false if the setting names no regular file that can be read. */
-static bool
-read_password_file(
-    const struct config *config, enum config_key key, struct buffer *out)
-{
-	struct error ignored;
-
-	return !config_is(config, key, "none") &&
-	    named_files_read(config_text(config, key), out, &ignored) ==
-	    STATUS_OK;
-}
-
 uint64_t
 named_files_password_mark(const struct config *config)
 {
 	struct buffer text = {0};
-	uint64_t mark = read_password_file(config, CONFIG_PASSWORD_FILE, &text)
-	    ? hash64(buffer_slice(&text))
-	    : 0;
+	struct error ignored;
+	uint64_t mark = 0;
 
+	if (!config_is(config, CONFIG_PASSWORD_FILE, "none") &&
+	    named_files_read(config_text(config, CONFIG_PASSWORD_FILE), &text,
+		&ignored) == STATUS_OK)
+		mark = hash64(buffer_slice(&text));
 	buffer_forget(&text);
 	return mark;
 }
@@ -194,6 +183,14 @@ path_of(
 	return memory;
 }
 
+static bool
+is_used(const struct config *config, enum config_key key)
+{
+	return !config_is(config, key, "none") &&
+	    (key != CONFIG_METRICS_TOKEN_FILE ||
+		config_is(config, CONFIG_METRICS_ACCESS, "token"));
+}
+
 /* Can it be opened? Else the text says which setting names it, and where. */
 static enum status
 check_is_there(
@@ -204,9 +201,7 @@ check_is_there(
 	int errnum;
 	int fd;
 
-	if (config_is(config, key, "none") ||
-	    (key == CONFIG_METRICS_TOKEN_FILE &&
-		!config_is(config, CONFIG_METRICS_ACCESS, "token")))
+	if (!is_used(config, key))
 		return STATUS_OK;
 	read_right_use(true);
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -249,51 +244,37 @@ check_tls(const struct config *config, const enum config_key settings[3],
 	return STATUS_OK;
 }
 
+/*
+ * A worker that refuses the file keeps the old secret, so this must refuse the
+ * same files. Otherwise a reload would report a change that did not happen.
+ */
 static enum status
-check_token(const struct config *config, struct error *err)
-{
-	char memory[PATH_BYTES];
-	const char *path = path_of(config, CONFIG_METRICS_TOKEN_FILE, memory);
-	struct buffer text = {0};
-	enum status status;
-
-	if (path == NULL || !config_is(config, CONFIG_METRICS_ACCESS, "token"))
-		return STATUS_OK;
-	status = file_read_whole(
-	    file_system_real(), path, TOKEN_FILE_BYTES_MAX, &text, err);
-	if (status == STATUS_OK && buffer_size(&text) == 0)
-		status =
-		    error_set(err, STATUS_INVALID, "%.200s is empty", path);
-	buffer_deinit(&text);
-	return status == STATUS_OK ? status
-				   : error_wrap(err, "metrics.token_file");
-}
-
-static enum status
-check_password(
+check_secret(
     const struct config *config, enum config_key key, struct error *err)
 {
+	const char *path = config_text(config, key);
 	struct buffer bytes = {0};
-	struct buffer text = {0};
-	enum status status = STATUS_OK;
+	struct buffer line = {0};
+	enum status status;
 
-	if (read_password_file(config, key, &bytes)) {
-		if (encoding_decode(buffer_slice(&bytes), &text, err) !=
-		    STATUS_OK)
-			status =
-			    error_wrap(err, "%.200s", config_text(config, key));
-		else if (text_skip_whitespace(buffer_slice(&text)).size == 0)
-			status = error_set(err, STATUS_INVALID,
-			    "%.200s contains no secret",
-			    config_text(config, key));
-		else
-			status = placeholder_check_password(
-			    buffer_slice(&text), err);
-	}
+	if (!is_used(config, key))
+		return STATUS_OK;
+	status = named_files_read(path, &bytes, err);
+	if (status == STATUS_OK &&
+	    buffer_size(&bytes) > SECRET_LINE_FILE_BYTES_MAX)
+		status = error_set(err, STATUS_INVALID,
+		    "%.200s: %zu bytes, more than the limit of %u", path,
+		    buffer_size(&bytes), SECRET_LINE_FILE_BYTES_MAX);
+	if (status == STATUS_OK)
+		status =
+		    secret_line_take(path, buffer_slice(&bytes), &line, err);
+	if (status == STATUS_OK && key != CONFIG_METRICS_TOKEN_FILE)
+		status = placeholder_check_password(buffer_slice(&line), err);
 	buffer_forget(&bytes);
-	buffer_forget(&text);
-	return status == STATUS_OK
-	    ? status
+	buffer_forget(&line);
+	/* check_is_there() has decided whether the file may be missing. */
+	return status == STATUS_OK || status == STATUS_NOT_FOUND
+	    ? STATUS_OK
 	    : error_wrap(err, "%s", schema_key(key)->path);
 }
 
@@ -310,9 +291,8 @@ named_files_check(const struct config *config, struct error *err)
 			return err->code;
 	if (check_tls(config, port, TLS_SERVER, err) != STATUS_OK ||
 	    check_tls(config, nodes, TLS_NODES, err) != STATUS_OK ||
-	    check_password(config, CONFIG_PASSWORD_FILE, err) != STATUS_OK ||
-	    check_password(config, CONFIG_SHARDS_PASSWORD_FILE, err) !=
-		STATUS_OK)
+	    check_secret(config, CONFIG_PASSWORD_FILE, err) != STATUS_OK ||
+	    check_secret(config, CONFIG_SHARDS_PASSWORD_FILE, err) != STATUS_OK)
 		return err->code;
-	return check_token(config, err);
+	return check_secret(config, CONFIG_METRICS_TOKEN_FILE, err);
 }

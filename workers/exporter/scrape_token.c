@@ -8,8 +8,6 @@
 #include "common/protocols/access/secret.h"
 #include "frontend/http/message/http_credentials.h"
 
-#define BYTES_MAX 4096u
-
 struct scrape_token {
 	char *path;
 	struct accepted_file file;
@@ -49,7 +47,7 @@ scrape_token_open(const char *path)
 	token->path = mem_dup_string(path);
 	token->file = (struct accepted_file){.key = CONFIG_METRICS_TOKEN_FILE,
 	    .path = token->path,
-	    .bytes_max = BYTES_MAX,
+	    .bytes_max = SECRET_LINE_FILE_BYTES_MAX,
 	    .parse = parse_token,
 	    .context = token};
 	(void)accepted_files_read_copy(&token->file);
