@@ -8,8 +8,8 @@
 {{- /* A changed password restarts the nodes, which then apply it. */}}
 {{- $checksum := concat (list .Release.Namespace .Values.auth.password (fromYaml $pod)) (list $annotations | compact) | toJson | sha256sum }}
 {{- $strategy := .Values.updateStrategy | default "RollingUpdate" }}
-{{- if and (eq $strategy "RollingUpdate") (not .Values.maintenance) }}
-{{- include "kvstore.checkRollout" (list . $checksum) }}
+{{- if not .Values.maintenance }}
+{{- include "kvstore.checkRollout" (list . $strategy $checksum) }}
 {{- end }}
 {{- $claim := include "kvstore.claim" . }}
 {{- range lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "volumeClaimTemplates" list }}
