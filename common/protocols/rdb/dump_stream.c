@@ -180,6 +180,24 @@ dump_stream_writer_deinit(struct dump_stream_writer *writer)
 	*writer = (struct dump_stream_writer){0};
 }
 
+bool
+dump_stream_is_portable(struct packed stream)
+{
+	struct element element;
+	struct slice text;
+
+	stream.count = UINT32_MAX;
+	while (packed_next(&stream, &element)) {
+		if (tree_is_record(&element) ||
+		    stream_encoding.is_trailer(&element))
+			continue;
+		while (varint_sized_take(&element.value, &text))
+			if (!listpack_is_portable(text))
+				return false;
+	}
+	return true;
+}
+
 static uint8_t
 append_stream(struct packed stream, uint8_t version_max, struct buffer *out)
 {

@@ -45,6 +45,9 @@ uint8_t dump_stream_writer_finish(struct dump_stream_writer *writer,
 
 void dump_stream_writer_deinit(struct dump_stream_writer *writer);
 
+/* Returns true if listpack_is_portable() holds for all fields and values. */
+bool dump_stream_is_portable(struct packed stream);
+
 /* The state of reading a stream. Initially zeroed, except for `form`. */
 struct dump_stream {
 	enum dump_stream_form form;

@@ -15,6 +15,9 @@
 #define ZIPLIST_HEAD_BYTES 10
 #define LISTPACK_HEAD_BYTES 6
 
+/* In a listpack, 0xf0 and a four-byte size precede a long string. */
+#define LONG_STRING_HEAD_BYTES 5
+
 /* Of integers in a listpack, from the first byte 0xf1 on. */
 static const uint8_t integer_widths[] = {2, 3, 4, 8};
 
@@ -184,7 +187,10 @@ own_size_bytes(size_t size)
 	return bytes;
 }
 
-/* Redis 8.8 to 8.10 omit that extra byte, which is a leading zero. */
+/*
+ * Redis 8.8 to 8.10.2 and Valkey 9.1.0 to 9.1.2 omit that extra byte, which is
+ * a leading zero.
+ */
 static bool
 skip_own_size(struct slice *rest, size_t size)
 {
@@ -297,6 +303,15 @@ listpack_add(struct listpack *pack, struct slice element)
 	}
 	buffer_append_slice(out, element);
 	end_element(pack, start);
+}
+
+bool
+listpack_is_portable(struct slice element)
+{
+	/* Only the sizes of long strings reach the boundaries. */
+	size_t size = LONG_STRING_HEAD_BYTES + element.size;
+
+	return size >> (7 * (own_size_bytes(size) - 1)) != 0;
 }
 
 void

@@ -56,6 +56,12 @@ void listpack_begin(struct listpack *pack);
 void listpack_add(struct listpack *pack, struct slice element);
 void listpack_add_integer(struct listpack *pack, int64_t number);
 
+/*
+ * Returns false for the few sizes that no encoding suits for all servers: some
+ * releases of Redis and Valkey crash on the one that all others require.
+ */
+bool listpack_is_portable(struct slice element);
+
 /* Its bytes are whole then, and the caller's. */
 void listpack_finish(struct listpack *pack);
 

@@ -22,6 +22,8 @@
 #include "common/protocols/binary/frame_format.h"
 #include "common/protocols/binary/frame_reply.h"
 #include "common/protocols/binary/frame_request.h"
+#include "common/protocols/rdb/dump_stream.h"
+#include "common/protocols/rdb/type_rdb.h"
 #include "kvctl/cli/advice.h"
 #include "kvctl/migrate/to_redis/redis_export_private.h"
 
@@ -565,6 +567,23 @@ put_value(struct redis_export *export, const struct changed_key *key,
 	export->figures.bytes += entry->value.size;
 }
 
+/* Finds a stream that RESTORE could corrupt, so that XADD must copy it. */
+static bool
+find_unportable(struct slice values, uint32_t count, uint32_t *index)
+{
+	struct frame_entry entry;
+	struct packed stream;
+
+	for (*index = 0;
+	     *index < count && frame_reply_next_value(&values, &entry);
+	     ++*index)
+		if (entry.type == VALUE_STREAM &&
+		    type_rdb_open(VALUE_STREAM, entry.value, &stream) &&
+		    !dump_stream_is_portable(stream))
+			return true;
+	return false;
+}
+
 /* Sends what the last keys have; those for which no reply has room stay. */
 static enum status
 queue_values(struct redis_export *export, struct error *err)
@@ -577,6 +596,8 @@ queue_values(struct redis_export *export, struct error *err)
 	struct frame_reply reply;
 	struct frame_entry entry;
 	enum status status;
+	uint32_t index = 0;
+	bool is_large;
 
 	if (redis_target_select(&export->target,
 		redis_export_database(export, keys[start].database),
@@ -590,17 +611,20 @@ queue_values(struct redis_export *export, struct error *err)
 	status = redis_export_read(export, keys[start].database,
 	    buffer_slice(&list), end - start,
 	    FRAME_WITH_TYPES | FRAME_WITH_DEADLINES, &reply, err);
-	if (status == STATUS_OK)
+	/* Only the first value, which never waits for room, is too large. */
+	is_large = status == STATUS_OK
+	    ? find_unportable(reply.list, end - start, &index)
+	    : reply.failure.status == FRAME_STATUS_TOO_LARGE;
+	if (status == STATUS_OK && !is_large)
 		status = redis_target_protect(
 		    &export->target, buffer_slice(&list), err);
 	buffer_deinit(&list);
-	if (reply.failure.status == FRAME_STATUS_TOO_LARGE) {
-		struct changed_key first = keys[start];
+	if (is_large) {
+		struct changed_key large = keys[start + index];
 
-		/* That one never waits for room. */
-		keys[start] = keys[end - 1];
+		keys[start + index] = keys[end - 1];
 		set->key_count--;
-		return redis_export_large_begin(export, &first, err);
+		return redis_export_large_begin(export, &large, err);
 	}
 	if (status != STATUS_OK)
 		return status;
