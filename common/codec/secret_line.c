@@ -12,18 +12,10 @@ static const char *const blanks[] = {
 static bool
 trim_once(struct slice *text)
 {
-	for (size_t i = 0; i < sizeof(blanks) / sizeof(blanks[0]); i++) {
-		size_t size = strlen(blanks[i]);
-
-		if (text_take(text, blanks[i]))
+	for (size_t i = 0; i < sizeof(blanks) / sizeof(blanks[0]); i++)
+		if (text_take(text, blanks[i]) ||
+		    text_take_suffix(text, blanks[i]))
 			return true;
-		if (text->size >= size &&
-		    memcmp(text->data + text->size - size, blanks[i], size) ==
-			0) {
-			text->size -= size;
-			return true;
-		}
-	}
 	return false;
 }
 

@@ -2,7 +2,7 @@
  * password_setting - reads the configured password from the worker's settings,
  * or from the file that they name, and keeps the report on that file current.
  *
- * Threads  All on the loop's thread.
+ * Threads  Any.
  */
 #ifndef COMMON_WORKER_PASSWORD_SETTING_H
 #define COMMON_WORKER_PASSWORD_SETTING_H
@@ -22,6 +22,10 @@ bool password_setting_is_given(const struct settings *settings);
  * one, returns NOT_FOUND if the file is missing, and otherwise INVALID.
  */
 enum status password_setting_read(const struct settings *settings,
+    struct buffer *out, struct error *err) MUST_CHECK;
+
+/* Appends the password for other shards, with the same fallback. */
+enum status password_setting_read_for_shards(const struct settings *settings,
     struct buffer *out, struct error *err) MUST_CHECK;
 
 #endif

@@ -139,8 +139,7 @@ complete_users(struct users *users, const struct translation *translation,
 	if (users->count == 0 && buffer_size(&users->denials) == 0)
 		return STATUS_OK;
 	/* Declared rules would undo the password that the server applies. */
-	if (!config_is(config, CONFIG_PASSWORD, "none") ||
-	    !config_is(config, CONFIG_PASSWORD_FILE, "none"))
+	if (config_sets_password(config))
 		return error_set(err, STATUS_INVALID,
 		    "KVSTORE_PASSWORD cannot be combined with users or "
 		    "disabled "

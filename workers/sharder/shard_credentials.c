@@ -4,21 +4,15 @@
 #include "common/loop/loop.h"
 #include "common/tls/tls_worker.h"
 #include "common/worker/accepted_files.h"
+#include "common/worker/password_setting.h"
 #include "common/worker/settings.h"
-#include "common/codec/secret_line.h"
 
-#define PASSWORD_FILE_BYTES_MAX 4096u
 #define CHECK_MS 1000
 
 struct shard_credentials {
 	const struct settings *settings;
 	struct tls *tls; /* NULL until a CA file has been accepted */
 	struct loop_timer *timer;
-};
-
-struct password_reading {
-	const char *path;
-	struct buffer *out;
 };
 
 /* Its path is NULL without TLS, and for the system's CAs. */
@@ -58,7 +52,7 @@ on_timer(void *context)
 
 	check_authority(credentials);
 	if (settings_has(credentials->settings, CONFIG_SHARDS_PASSWORD_FILE))
-		(void)!shard_credentials_read_password(
+		(void)!password_setting_read_for_shards(
 		    credentials->settings, &password, &reported);
 	buffer_forget(&password);
 	loop_timer_start(credentials->timer, CHECK_MS);
@@ -83,41 +77,6 @@ shard_credentials_close(struct shard_credentials *credentials)
 	loop_timer_close(credentials->timer);
 	tls_close(credentials->tls);
 	mem_free(credentials);
-}
-
-static enum status
-parse_password(void *context, struct slice content, struct error *err)
-{
-	const struct password_reading *reading = context;
-
-	if (secret_line_take(reading->path, content, reading->out, err) ==
-	    STATUS_OK)
-		return STATUS_OK;
-	buffer_forget(reading->out);
-	return err->code;
-}
-
-enum status
-shard_credentials_read_password(
-    const struct settings *settings, struct buffer *out, struct error *err)
-{
-	struct password_reading reading = {.out = out};
-	struct accepted_file file = {.key = CONFIG_SHARDS_PASSWORD_FILE,
-	    .bytes_max = PASSWORD_FILE_BYTES_MAX,
-	    .parse = parse_password,
-	    .context = &reading};
-
-	if (settings_has(settings, CONFIG_SHARDS_PASSWORD)) {
-		buffer_append_slice(out,
-		    slice_of_string(
-			settings_string(settings, CONFIG_SHARDS_PASSWORD)));
-		return STATUS_OK;
-	}
-	reading.path = file.path = settings_string(settings, file.key);
-	return accepted_files_read(&file, err) == STATUS_OK ||
-		accepted_files_read_copy(&file)
-	    ? STATUS_OK
-	    : err->code;
 }
 
 struct tls_files

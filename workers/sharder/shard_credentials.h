@@ -12,7 +12,6 @@
 #define WORKERS_SHARDER_SHARD_CREDENTIALS_H
 
 #include "common/base/buffer.h"
-#include "common/base/status.h"
 #include "common/tls/tls.h"
 
 struct loop;
@@ -28,10 +27,6 @@ shard_credentials_watch(struct loop *loop, const struct settings *settings);
 
 /* NULL is allowed. */
 void shard_credentials_close(struct shard_credentials *credentials);
-
-/* `out` must be empty. */
-enum status shard_credentials_read_password(const struct settings *settings,
-    struct buffer *out, struct error *err) MUST_CHECK;
 
 /* The result borrows from the settings and from `copy`, which must be empty. */
 struct tls_files shard_credentials_find_tls(

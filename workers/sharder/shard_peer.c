@@ -8,6 +8,7 @@
 #include "common/engine/command/command.h"
 #include "common/os/path.h"
 #include "common/tls/tls.h"
+#include "common/worker/password_setting.h"
 #include "common/worker/settings.h"
 #include "common/codec/secret_line.h"
 #include "common/client/client.h"
@@ -90,7 +91,7 @@ log_in(
 	struct buffer trimmed = {0};
 	struct frame_reply reply;
 
-	if (shard_credentials_read_password(settings, &password, err) ==
+	if (password_setting_read_for_shards(settings, &password, err) ==
 	    STATUS_OK) {
 		buffer_append_byte(&password, '\0');
 		login.secret = (const char *)buffer_slice(&password).data;
