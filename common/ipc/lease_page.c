@@ -21,7 +21,7 @@ struct lease_page {
 	_Atomic uint64_t lease_ms;
 	_Atomic uint64_t history;
 	_Atomic uint64_t refusal;
-	uint64_t unused;
+	uint64_t unused; /* keeps the layout of LEASE_PAGE_VERSION */
 	_Atomic uint64_t is_isolated;
 	_Atomic uint64_t voter_id;
 	_Atomic uint64_t voter_count;
