@@ -131,7 +131,8 @@ measure_own_lag(struct node_status *status, uint64_t applied_index)
 	if (!status->has_been_current && applied_ms != 0)
 		lag_ms = u64_max(lag_ms,
 		    u64_excess(clock_wall_ms(&clock_system), applied_ms));
-	replicator_note_store_lag(status->parts.replicator, lag_ms);
+	replicator_note_store_lag(status->parts.replicator, lag_ms,
+	    writes_await_inherited(status->parts.writes));
 	metrics_set(METRIC_REPLICATION_LAG, 0, 0, lag_ms * NS_PER_MS);
 }
 

@@ -11,10 +11,14 @@
  * has no room for keeps its clients waiting, and the others have room for it.
  * What a damaged or wrong store reads may be wrong, and it is to be replaced,
  * which only a follower does.
+ *
+ * An election compares only logs. So the winner's store may lag or hang, and
+ * no write is proposed until it has applied the inherited log.
  */
 #include <inttypes.h>
 
 #include "common/base/failure_timeout.h"
+#include "common/ipc/cluster_report.h"
 #include "replicator/node/replicator_private.h"
 #include "replicator/node/transfer_target.h"
 
@@ -118,6 +122,22 @@ tell_of_log(struct replicator *replicator)
 		    entry_log_last_index(replicator->log));
 }
 
+/*
+ * A store that has just started reports a large lag, and may need only a
+ * moment. If all stores lag, as after a restart of the cluster, none is better.
+ */
+static bool
+store_holds_writes(struct replicator *replicator, const struct hello *own)
+{
+	replicator->held_ms = replicator->holds_writes
+	    ? replicator->held_ms + BOOTSTRAP_TICK_MS
+	    : 0;
+	return replicator->held_ms >=
+	    replicator->options.settings.election_timeout_ms &&
+	    own->store_lag_ms > CLUSTER_STORE_LAG_MS_MAX &&
+	    pick_target(replicator, TRANSFER_TO_BETTER) != 0;
+}
+
 /* Why this leader had better be another one; NULL: it leads well. */
 static const char *
 find_reason(struct replicator *replicator, unsigned patience_ms)
@@ -135,6 +155,8 @@ find_reason(struct replicator *replicator, unsigned patience_ms)
 		return "the log's disk does not respond";
 	if (own->health != STORE_SOUND)
 		return "the store is damaged or has diverged";
+	if (store_holds_writes(replicator, own))
+		return "the store has not applied the log";
 	return replicator->short_ms >= patience_ms ? "disk space is low" : NULL;
 }
 
@@ -194,6 +216,7 @@ leadership_tick(struct replicator *replicator)
 	follow_preference(replicator, leads, now_ms);
 	if (!leads) {
 		replicator->short_ms = 0;
+		replicator->held_ms = 0;
 		return;
 	}
 	why = find_reason(replicator, patience_ms);

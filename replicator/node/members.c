@@ -69,8 +69,10 @@ replicator_lag_ms(const struct replicator *replicator, uint64_t applied_index)
 }
 
 void
-replicator_note_store_lag(struct replicator *replicator, uint64_t lag_ms)
+replicator_note_store_lag(
+    struct replicator *replicator, uint64_t lag_ms, bool holds_writes)
 {
+	replicator->holds_writes = holds_writes;
 	bootstrap_own_hello(replicator->bootstrap)->store_lag_ms =
 	    (uint32_t)u64_min(lag_ms, UINT32_MAX);
 }

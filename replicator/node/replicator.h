@@ -451,8 +451,12 @@ void replicator_meet(struct replicator *replicator, uint64_t id,
 enum status replicator_transfer(
     struct replicator *replicator, uint64_t id, struct error *err) MUST_CHECK;
 
-/* Announces how far this node's store is behind. */
-void replicator_note_store_lag(struct replicator *replicator, uint64_t lag_ms);
+/*
+ * Announces how far this node's store is behind. A leader whose lag
+ * `holds_writes` of the whole cluster hands over to a voter without one.
+ */
+void replicator_note_store_lag(
+    struct replicator *replicator, uint64_t lag_ms, bool holds_writes);
 
 /* Announces the leader priority 0 from now on. */
 void replicator_drop_priority(struct replicator *replicator);

@@ -104,6 +104,8 @@ struct replicator {
 	enum space_state store_space; /* as who applies has it */
 	uint64_t log_full_ms; /* entries have waited for space since; 0: none */
 	uint32_t short_ms; /* for so long it led with less room than another */
+	bool holds_writes; /* see replicator_note_store_lag() */
+	uint32_t held_ms; /* how long it has done so as the leader */
 	uint64_t yield_ms; /* when it may give leadership up again */
 	struct log_limiter yield_limiter;
 	struct leader_preference preference;

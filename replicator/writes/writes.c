@@ -583,6 +583,12 @@ writes_await_index(const struct writes *writes)
 	    (writes->bytes[WRITE_WAITING] > 0 && !knows_fences(writes));
 }
 
+bool
+writes_await_inherited(const struct writes *writes)
+{
+	return !knows_fences(writes);
+}
+
 /* Whether others are to wait for them. */
 static bool
 await_scripts(struct writes *writes)

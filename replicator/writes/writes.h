@@ -113,6 +113,9 @@ void writes_set_databases(struct writes *writes, unsigned databases);
 /* Whether scripts or a hold wait for that. */
 bool writes_await_index(const struct writes *writes);
 
+/* Returns true while a leader holds all writes until its store catches up. */
+bool writes_await_inherited(const struct writes *writes);
+
 /* Returns the time of the last applied entry; 0 if there is none. */
 uint64_t writes_clock_ms(const struct writes *writes);
 
