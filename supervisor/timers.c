@@ -103,6 +103,26 @@ give_up_late(struct supervisor *supervisor)
 	supervisor_give_up(supervisor, EX_SOFTWARE, reason);
 }
 
+/*
+ * A merge of small tables or a replay may take any time. A worker that only
+ * waits reports no progress, so it does not extend the trial.
+ */
+static uint64_t
+find_trial_end_ms(const struct supervisor *supervisor)
+{
+	uint64_t progress_ms = supervisor->started_ms;
+	uint64_t end_ms = UINT64_MAX;
+
+	for (size_t i = 0; i < supervisor->child_count; i++) {
+		const struct child *child = &supervisor->children[i];
+
+		progress_ms = u64_max(progress_ms, child->progress_ms);
+		end_ms = u64_min(end_ms, child_trial_end_ms(child));
+	}
+	return u64_min(
+	    end_ms, progress_ms + reexec_timeout_ms(supervisor->config));
+}
+
 int
 timers_run(struct supervisor *supervisor)
 {
@@ -123,12 +143,9 @@ timers_run(struct supervisor *supervisor)
 	}
 	if (supervisor->state == SUPERVISOR_STARTING &&
 	    reexec_is_on_trial(supervisor->reexec)) {
-		uint64_t due_ms = supervisor->started_ms +
-		    reexec_timeout_ms(supervisor->config);
+		uint64_t due_ms = find_trial_end_ms(supervisor);
 
-		for (size_t i = 0; i < supervisor->child_count; i++)
-			due_ms = u64_min(due_ms,
-			    child_trial_end_ms(&supervisor->children[i]));
+		reexec_renew_guard();
 		if (now_ms >= due_ms)
 			give_up_late(supervisor);
 		else if (due_ms < next_ms)

@@ -478,7 +478,7 @@ on_progress(void *context)
 
 	if (clock_monotonic_ms(&clock_system) < worker->heartbeat_due_ms)
 		return;
-	control_message_try_send(CONTROL_FD, CONTROL_HEARTBEAT);
+	control_message_try_send(CONTROL_FD, CONTROL_PROGRESS);
 	note_heartbeat(worker);
 }
 

@@ -23,6 +23,9 @@
 /* A new leader may take this long to connect to all members. */
 #define CONNECT_MS 1000
 
+/* The default of --timeout for a restart, in which a node may merge tables. */
+#define RESTART_MS 120000
+
 /* Whether the cluster serves on without another node */
 
 /*
@@ -110,7 +113,10 @@ static json_t *
 await_all(const struct kvctl *kvctl, const json_t *awaited, struct error *err)
 {
 	uint64_t connected_ms = moment_ms() + CONNECT_MS;
-	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
+	bool is_default =
+	    awaited != NULL && !arguments_has(kvctl->arguments, OPTION_TIMEOUT);
+	uint64_t end_ms =
+	    moment_ms() + (is_default ? RESTART_MS : kvctl->timeout_ms);
 
 	for (;;) {
 		json_t *status = cluster_ask_status(kvctl, err);

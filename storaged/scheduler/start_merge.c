@@ -1,6 +1,7 @@
 #include "storaged/scheduler/start_merge.h"
 
 #include "common/base/mem.h"
+#include "common/base/sync_point.h"
 #include "common/log/log.h"
 #include "storaged/compaction/coalesce.h"
 #include "storaged/compaction/compaction.h"
@@ -91,6 +92,7 @@ start_merge_run(
 
 		if (pick.kind == PICK_NOTHING)
 			break;
+		sync_point("start_merge");
 		status = merge_tables(&job, &pick, &can_continue, err);
 		compaction_pick_deinit(&pick);
 	}

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/base/arithmetic.h"
 #include "common/base/check.h"
 #include "common/log/log.h"
 #include "config/config.h"
@@ -117,7 +118,8 @@ look_for_late(struct supervisor *supervisor)
 
 		if (supervisor->attempt.changes[i] != WORKER_UNCHANGED &&
 		    child->state == CHILD_STARTING &&
-		    now_ms >= child->started_ms + patience_ms)
+		    now_ms >= u64_max(child->started_ms, child->progress_ms) +
+			    patience_ms)
 			note_failure(&supervisor->attempt, child,
 			    "it was not ready in time");
 	}

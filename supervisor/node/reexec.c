@@ -328,8 +328,16 @@ reexec_guard(struct supervisor *supervisor)
 	guarded = supervisor;
 	guarded_pid = getpid();
 	set_fatal(on_fatal);
-	(void)alarm((unsigned)(reexec_timeout_ms(supervisor->config) / 1000) +
-	    SILENCE_S);
+	reexec_renew_guard();
+}
+
+void
+reexec_renew_guard(void)
+{
+	if (guarded != NULL)
+		(void)alarm(
+		    (unsigned)(reexec_timeout_ms(guarded->config) / 1000) +
+		    SILENCE_S);
 }
 
 static void

@@ -100,11 +100,14 @@ reexec_passes_connections(const struct reexec *reexec)
 /* True if a former program waits for this one to get ready. */
 bool reexec_is_on_trial(const struct reexec *reexec);
 
-/* How long it does. */
+/* How long it does, from the last progress of a worker's start. */
 uint64_t reexec_timeout_ms(const struct config *config);
 
 /* While it does, a crash of this process executes it, too. */
 void reexec_guard(struct supervisor *supervisor);
+
+/* A hang does the same, so call this in each turn of the loop. */
+void reexec_renew_guard(void);
 
 /*
  * Call when this program is ready. Forgets the previous program and replies to

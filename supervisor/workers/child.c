@@ -281,6 +281,10 @@ on_message(
 	case CONTROL_HEARTBEAT:
 		take_counts(child, message->payload);
 		return false;
+	case CONTROL_PROGRESS:
+		if (child->state == CHILD_STARTING)
+			child->progress_ms = now_ms;
+		return false;
 	case CONTROL_STATUS_REPLY:
 		return false;
 	case CONTROL_SETTINGS_APPLIED:

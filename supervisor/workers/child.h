@@ -104,6 +104,7 @@ struct child {
 	struct restart_policy policy;
 	uint64_t due_ms; /* WAITING: of the start; STOPPING: of the kill */
 	uint64_t started_ms;
+	uint64_t progress_ms; /* the last progress of its start; 0: none */
 	uint64_t ready_ms;
 	uint64_t heard_ms; /* its last sign of life */
 	uint64_t restarts;
