@@ -14,6 +14,9 @@
 
 #define TICK_MS 20
 
+/* No write waits for the newest rules, and each attempt is a log entry. */
+#define RULES_RETRY_MS 1000
+
 /*
  * Members send four HELLOs a second, so one that is silent for this long is
  * down. Ticks are counted, because this process may be the one that stalls.
@@ -25,6 +28,7 @@ struct cluster_floor {
 	struct loop_timer *timer;
 	unsigned member_ticks; /* since it is a member, up to SILENCE_TICKS */
 	bool has_started;
+	bool is_in; /* the store has the floor */
 	uint64_t replay_index; /* committed when a leader was first known */
 	struct store_requests *sink; /* NULL before and after the raise */
 	struct store_requests *store; /* likewise */
@@ -91,7 +95,11 @@ on_reply(void *context, enum status status, struct slice reply)
 	    status == STATUS_OK && floor->step == FLOOR_REGISTRATION;
 
 	floor->step = is_registered ? FLOOR_WRITE : FLOOR_REGISTRATION;
-	loop_timer_start(floor->timer, status == STATUS_OK ? 0 : TICK_MS);
+	if (floor->is_in && !is_registered)
+		loop_timer_start(floor->timer, RULES_RETRY_MS);
+	else
+		loop_timer_start(
+		    floor->timer, status == STATUS_OK ? 0 : TICK_MS);
 }
 
 static void
@@ -113,19 +121,26 @@ send_step(struct cluster_floor *floor, enum apply_version version)
 	store_requests_call(floor->sink, &floor->call);
 }
 
-/* Returns the rules that the cluster gets if its store has no keys. */
+/* Returns the newest rules that all members support. */
 static enum apply_version
-version_if_new(const struct cluster_floor *floor)
+common_version(const struct cluster_floor *floor)
 {
 	uint32_t common = FEATURES_LATER_RULES;
 	struct replicator_member member;
 
-	if (writes_features(floor->options.writes) != 0)
-		return APPLY_VERSION_FLOOR;
 	for (size_t i = 0;
 	     replicator_member(floor->options.replicator, i, &member); i++)
 		common &= member.features;
 	return format_floor_apply_version(FEATURES_FLOOR | common);
+}
+
+/* Returns the rules that the cluster gets if its store has no keys. */
+static enum apply_version
+version_if_new(const struct cluster_floor *floor)
+{
+	return writes_features(floor->options.writes) == 0
+	    ? common_version(floor)
+	    : APPLY_VERSION_FLOOR;
 }
 
 static void
@@ -193,6 +208,29 @@ advance(struct cluster_floor *floor)
 	}
 }
 
+/* A node that is in no cluster yet may be about to found one. */
+static bool
+may_need_newest_rules(const struct cluster_floor *floor)
+{
+	const struct replicator *replicator = floor->options.replicator;
+
+	return (writes_features(floor->options.writes) & FEATURE_APPLY_V5) ==
+	    0 &&
+	    (replicator_configuration(replicator) == NULL ||
+		replicator_excludes_previous(replicator));
+}
+
+static void
+add_newest_rules(struct cluster_floor *floor)
+{
+	struct replicator_status status;
+
+	replicator_status(floor->options.replicator, &status);
+	if (status.role == REPLICATOR_LEADER && has_caught_up(floor) &&
+	    common_version(floor) == APPLY_VERSION_NEWEST)
+		send_step(floor, APPLY_VERSION_NEWEST);
+}
+
 static void
 on_tick(void *context)
 {
@@ -204,6 +242,17 @@ on_tick(void *context)
 		return;
 	}
 	report_ready(floor);
+	/* A further write of the same writer would count as a duplicate. */
+	if (!floor->is_in) {
+		floor->is_in = true;
+		floor->step = FLOOR_REGISTRATION;
+		random_fill(&floor->writer, sizeof(floor->writer));
+	}
+	if (may_need_newest_rules(floor)) {
+		loop_timer_start(floor->timer, TICK_MS);
+		add_newest_rules(floor);
+		return;
+	}
 	store_requests_close(floor->sink);
 	store_requests_close(floor->store);
 	floor->sink = NULL;

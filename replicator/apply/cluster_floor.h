@@ -14,6 +14,10 @@
  * leader can tell that nothing was ever written, so the others leave such a
  * cluster to it.
  *
+ * The leader also adds those rules to an older store, if the cluster's links
+ * exclude the previous release (replicator_excludes_previous()). A rollback is
+ * then refused, instead of cutting off one member after another.
+ *
  * Failure  A refused step is retried until the log has the floor.
  * Threads  The loop's thread.
  */

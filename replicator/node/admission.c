@@ -405,6 +405,14 @@ replicator_require_key(struct replicator *replicator)
 	replicator->options.requires_key = true;
 }
 
+bool
+replicator_excludes_previous(const struct replicator *replicator)
+{
+	return bootstrap_replica(replicator->bootstrap)->is_formed &&
+	    replicator->options.tls == NULL &&
+	    replicator->admission.key.made_ms == KEY_MADE_AT_FORMING;
+}
+
 void
 admission_start(struct replicator *replicator)
 {

@@ -279,6 +279,12 @@ void replicator_set_password(struct replicator *replicator,
 /* Ends plaintext links, once the previous release cannot be a member. */
 void replicator_require_key(struct replicator *replicator);
 
+/*
+ * Returns true for a member of a cluster that has had a key from its start, and
+ * has no certificates. The previous release cannot use its links.
+ */
+bool replicator_excludes_previous(const struct replicator *replicator);
+
 /* Follows a changed members file: only the addresses that it lists admit. */
 enum status replicator_relist(struct replicator *replicator,
     const struct peers *peers, struct error *err) MUST_CHECK;

@@ -77,6 +77,19 @@ check_fences(
 	return STATUS_OK;
 }
 
+static bool
+only_changes_format(const struct batch *batch)
+{
+	struct batch_cursor cursor = batch_cursor_at_start(batch);
+	struct command command;
+	bool group_end;
+
+	while (batch_cursor_next(&cursor, &command, &group_end))
+		if (!format_floor_has_command(&command))
+			return false;
+	return true;
+}
+
 enum status
 members_check_voters(struct replicator *replicator, uint32_t used,
     const struct batch *batch, struct error *err)
@@ -84,7 +97,9 @@ members_check_voters(struct replicator *replicator, uint32_t used,
 	bool raises_floor =
 	    !format_floor_is_in(used) && format_floor_is_in(batch->features);
 
-	if (batch->kind != BATCH_WRITES || raises_floor)
+	if (batch->kind != BATCH_WRITES || raises_floor ||
+	    ((batch->features & ~used & FEATURES_LATER_RULES) != 0 &&
+		only_changes_format(batch)))
 		return STATUS_OK;
 	return replicator_check_voters(replicator, err);
 }
