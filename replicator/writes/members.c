@@ -65,15 +65,22 @@ check_fences(
 {
 	struct replicator_member member;
 
-	for (size_t i = 0; replicator_member(replicator, i, &member); i++)
-		if (member.hello->software[0] != '\0' &&
-		    (hello_release_features(member.hello->software) &
-			FEATURE_APPLY_V5) == 0 &&
-		    stores_fences(batch))
-			return error_set(err, STATUS_VERSION,
-			    "%s runs %s, which would accept writes during a "
-			    "migration; upgrade it first",
-			    member.server->name, member.hello->software);
+	for (size_t i = 0; replicator_member(replicator, i, &member); i++) {
+		const char *software = member.hello->software;
+		/* The others remember the features of a member that is down. */
+		uint32_t features = software[0] != '\0'
+		    ? hello_release_features(software)
+		    : member.features;
+
+		if ((features & FEATURE_APPLY_V5) != 0 || !stores_fences(batch))
+			continue;
+		return error_set(err, STATUS_VERSION,
+		    "%s %s %s, which would accept writes during a "
+		    "migration; upgrade it first",
+		    member.server->name,
+		    software[0] != '\0' ? "runs" : "is down, and may run",
+		    software[0] != '\0' ? software : VERSION_PREVIOUS);
+	}
 	return STATUS_OK;
 }
 
