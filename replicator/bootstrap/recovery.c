@@ -147,16 +147,20 @@ recovery_begin(struct file_system *fs, const char *directory,
 
 	/* A corrupt list is replaced. */
 	(void)!superseded_file_load(fs, directory, &superseded, err);
-	if (superseded_file_add(fs, directory, &superseded,
+	if (store_mark_set(fs, directory, RECOVERING_NAME, err) != STATUS_OK ||
+	    superseded_file_add(fs, directory, &superseded,
 		cluster_id_history(remains->replica.charter.cluster_id),
 		err) != STATUS_OK)
 		return err->code;
 	be_alone(remains);
 	path_join(lost, directory, LOST_NAME);
 	if (path_remove(fs, lost, err) != STATUS_OK ||
-	    store_mark_set(fs, directory, STORE_GROWING_NAME, err) != STATUS_OK)
+	    store_mark_set(fs, directory, STORE_GROWING_NAME, err) !=
+		STATUS_OK ||
+	    replica_file_save(fs, directory, &remains->replica, err) !=
+		STATUS_OK)
 		return err->code;
-	return replica_file_save(fs, directory, &remains->replica, err);
+	return store_mark_remove(fs, directory, RECOVERING_NAME, err);
 }
 
 enum status

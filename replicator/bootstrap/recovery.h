@@ -31,6 +31,9 @@ struct file_system;
  */
 #define LOST_NAME "lost"
 
+/* Exists while a server lists its cluster as superseded, and has no new one. */
+#define RECOVERING_NAME "recovering"
+
 /*
  * How a server stands. Of several that are left, the one to recover is that
  * with the greatest last term, and of those the one with the greatest last

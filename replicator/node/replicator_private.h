@@ -126,6 +126,7 @@ struct replicator {
 	bool is_removed; /* the others have gone on without it, or are to */
 	struct server_set superseded; /* the clusters that are */
 	bool is_superseded; /* see supersession.c; implies is_removed */
+	bool is_recovering; /* it has the file RECOVERING_NAME */
 	bool has_told_removal;
 	uint64_t roster_index; /* of the last ROSTER that decided is_removed */
 

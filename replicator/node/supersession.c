@@ -6,6 +6,8 @@
  * in its list takes no part any more, also after a restart.
  */
 #include "common/ipc/lease_page.h"
+#include "common/store/store_mark.h"
+#include "replicator/bootstrap/recovery.h"
 #include "replicator/bootstrap/superseded_file.h"
 #include "replicator/node/replicator_private.h"
 
@@ -58,16 +60,20 @@ supersession_recall(struct replicator *replicator)
 		&replicator->superseded, &err) != STATUS_OK)
 		log_event(
 		    LOG_WARN, "superseded_lost", "error=\"%s\"", err.text);
+	replicator->is_recovering =
+	    store_has(replicator->directory, RECOVERING_NAME);
 	stop_if_listed(replicator);
 }
 
 /*
- * After an unfinished recovery there is no leader, and the old cluster stays.
+ * After an unfinished recovery the old cluster stays. The node is then either
+ * still its member, or has a new identity and no leader.
  */
 void
 supersession_tick(struct replicator *replicator)
 {
-	if (replicator->is_superseded || replicator->leader != 0)
+	if (replicator->is_superseded ? !replicator->is_recovering
+				      : replicator->leader != 0)
 		bootstrap_own_hello(replicator->bootstrap)->superseded =
 		    replicator->superseded;
 }
