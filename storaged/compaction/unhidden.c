@@ -38,7 +38,8 @@ skip_hidden(struct unhidden_iterator *it, struct error *err)
 			return err->code;
 		if (!(it->newer->valid &&
 			slice_equal(it->newer->entry.key, entry->key)) &&
-		    entry->sequence > range_set_cover(it->ranges, entry->key)) {
+		    entry->sequence >=
+			range_set_cover(it->ranges, entry->key)) {
 			it->base.entry = *entry;
 			it->base.valid = true;
 			break;

@@ -4,9 +4,12 @@
 
 #include "common/base/mem.h"
 #include "common/engine/lsm/record/iterator.h"
+#include "common/engine/lsm/record/merge.h"
+#include "common/engine/lsm/record/range_set.h"
 #include "common/engine/lsm/table/table_reader.h"
 #include "common/store/store_layout.h"
 #include "storaged/compaction/rewrite.h"
+#include "storaged/compaction/unhidden.h"
 #include "tests/support/disk/fault_file_system.h"
 #include "tests/support/scratch.h"
 #include "tests/support/suite.h"
@@ -266,6 +269,25 @@ types_are_kept_until_their_values_expire(void)
 	stage_deinit(&stage);
 }
 
+static void
+a_purge_keeps_an_entry_with_the_sequence_of_a_range(void)
+{
+	const struct range_tombstone all = {.sequence = 105};
+	struct counting_iterator entries = {.iterator.ops = &counting_ops};
+	struct range_set ranges = {0};
+	struct iterator *it;
+	struct error err;
+
+	range_set_add(&ranges, &all);
+	range_set_seal(&ranges);
+	it = unhidden_iterator_create(
+	    &entries.iterator, merge_iterator_create(NULL, 0), &ranges);
+	ASSERT_OK(iterator_seek(it, SLICE_EMPTY, &err), &err);
+	CU_ASSERT_EQUAL(it->entry.sequence, all.sequence);
+	iterator_close(it);
+	range_set_deinit(&ranges);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -275,6 +297,7 @@ main(int argc, char **argv)
 	    SUITE_CASE(space_for_others_is_left),
 	    SUITE_CASE(stop_is_heeded_at_the_next_entry),
 	    SUITE_CASE(types_are_kept_until_their_values_expire),
+	    SUITE_CASE(a_purge_keeps_an_entry_with_the_sequence_of_a_range),
 	};
 
 	return suite_run("rewrite", cases, SUITE_COUNT(cases), argc, argv);
