@@ -216,7 +216,8 @@ engine_is_new(const struct engine *engine)
 	struct buffer key = {0};
 	struct error ignored;
 	bool is_new = commit_features(engine->commit) == 0 &&
-	    engine_has_mark(engine, STORE_CREATED_0_6_NAME) &&
+	    store_has(engine->config.options.data_directory,
+		STORE_CREATED_0_8_NAME) &&
 	    tree_find_from(engine->tree, &(struct key_range){0},
 		commit_point(engine->commit)->sequence, 0, &key,
 		&ignored) == STATUS_OK &&
@@ -224,12 +225,6 @@ engine_is_new(const struct engine *engine)
 
 	buffer_deinit(&key);
 	return is_new;
-}
-
-bool
-engine_has_mark(const struct engine *engine, const char *name)
-{
-	return store_has(engine->config.options.data_directory, name);
 }
 
 uint64_t

@@ -99,13 +99,10 @@ void engine_log_state(const struct engine *engine, struct engine_log_state *);
 uint64_t engine_sequence(const struct engine *engine);
 
 /*
- * Returns true if 0.6.0 or later has created the store, and it has neither a
+ * Returns true if this release has created the store, and it has neither a
  * format feature nor a key. It may then start with rules above the floor.
  */
 bool engine_is_new(const struct engine *engine);
-
-/* Returns true if the data directory has that file of store_layout.h. */
-bool engine_has_mark(const struct engine *engine, const char *name);
 
 /*
  * Does what is due: takes in finished flushes and compactions and begins new

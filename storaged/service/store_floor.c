@@ -2,18 +2,7 @@
 
 #include "common/engine/command/batch.h"
 #include "common/os/random.h"
-#include "common/store/store_layout.h"
 #include "storaged/engine.h"
-
-static enum apply_version
-choose_version(const struct engine *engine)
-{
-	/* If the previous release has created it, that must still open it. */
-	return engine_is_new(engine) &&
-		engine_has_mark(engine, STORE_CREATED_0_8_NAME)
-	    ? APPLY_VERSION_NEWEST
-	    : APPLY_VERSION_FLOOR;
-}
 
 struct store_floor
 store_floor_make(const struct engine *engine)
@@ -23,7 +12,8 @@ store_floor_make(const struct engine *engine)
 	engine_log_state(engine, &state);
 	return (struct store_floor){
 	    .is_due = !format_floor_is_in(state.features),
-	    .version = choose_version(engine)};
+	    .version = engine_is_new(engine) ? APPLY_VERSION_NEWEST
+					     : APPLY_VERSION_FLOOR};
 }
 
 /* Frontends register when they start, which is no reason to raise the store. */
