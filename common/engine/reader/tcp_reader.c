@@ -133,9 +133,8 @@ read_elements(struct key_reader *reader, struct view_scan *scan,
 static void
 report_progress(struct key_reader *reader)
 {
-	struct table_misses *misses = view_reader_defer(reader->view, NULL);
+	struct table_misses *misses = view_reader_misses(reader->view);
 
-	(void)view_reader_defer(reader->view, misses);
 	if (misses != NULL && misses->is_new)
 		misses->has_moved = true;
 }
