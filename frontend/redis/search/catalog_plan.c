@@ -138,9 +138,8 @@ check_nothing_is_skipped(struct catalog_plan *plan)
 	return check_status(plan, status) &&
 	    check_that(plan, !has_key,
 		"ERR SKIPINITIALSCAN is not supported while keys with the "
-		"index's prefixes exist, or many were deleted recently; omit "
-		"it "
-		"to index them too, or use another prefix");
+		"index's prefixes exist, or many were deleted recently; "
+		"omit it to index them too, or use another prefix");
 }
 
 /* The command fails if the entry has been written since it was read. */
