@@ -46,6 +46,10 @@ enum status planner_resolve(struct planner *planner, struct branch_list *tips,
 
 /* planner_sources.c */
 
+/* Returns true if the backup has no write from that time on. */
+bool planner_is_before(const struct planner *planner,
+    const struct survey_backup *backup, uint64_t until_ms);
+
 /* Sets *out to the newest backup before a moment that the branch continues. */
 enum status planner_find_base(const struct planner *planner,
     const struct branch *branch, uint64_t until_ms,

@@ -439,6 +439,39 @@ check_reach(struct planner *planner, struct deployment *deployment,
 	return STATUS_OK;
 }
 
+/* A shard that was added after the moment has no source to compare with. */
+static bool
+is_of_shard(const struct deployment *deployment, unsigned n,
+    const struct branch *branch)
+{
+	const struct shard *shard = &deployment->shards[n];
+
+	if (has_source(shard))
+		return history_is_shared(branch, shard->source.branch);
+	return (branch->has_joined || branch_is_anonymous(branch)) &&
+	    history_shard(branch) == n &&
+	    history_is_same_deployment(
+		branch, deployment->shards[1].source.branch);
+}
+
+/* A shard may have been backed up after its archiving had ended. */
+static bool
+has_later_backup(const struct planner *planner,
+    const struct deployment *deployment, unsigned n)
+{
+	const struct branch_list *all = &planner->survey->branches;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const struct survey_backup *newest = all->branches[i]->newest;
+
+		if (newest != NULL &&
+		    is_of_shard(deployment, n, all->branches[i]) &&
+		    !planner_is_before(planner, newest, planner->until_ms))
+			return true;
+	}
+	return false;
+}
+
 /* Only an explicit --until gives up the writes after the common moment. */
 static enum status
 check_nothing_omitted(struct planner *planner,
@@ -446,11 +479,13 @@ check_nothing_omitted(struct planner *planner,
 {
 	char moment[TIME_TEXT_BYTES];
 
-	for (unsigned n = 1; n <= deployment->last; n++) {
+	for (unsigned n = 1; n <= SHARD_NUMBER_MAX; n++) {
 		const struct shard *shard = &deployment->shards[n];
 
-		if (!has_source(shard) ||
-		    shard->last_write_ms < planner->until_ms)
+		if (shard_set_has(&planner->request->without, n) ||
+		    ((!has_source(shard) ||
+			 shard->last_write_ms < planner->until_ms) &&
+			!has_later_backup(planner, deployment, n)))
 			continue;
 		time_text_format(planner->until_ms, moment);
 		return error_set(err, STATUS_CONFLICT,

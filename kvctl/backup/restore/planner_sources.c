@@ -35,9 +35,9 @@ planner_due_ms(const struct branch *branch)
 	    UPLOAD_SLACK_MS;
 }
 
-static bool
-is_before(const struct planner *planner, const struct survey_backup *backup,
-    uint64_t until_ms)
+bool
+planner_is_before(const struct planner *planner,
+    const struct survey_backup *backup, uint64_t until_ms)
 {
 	/* An unreadable backup has no clock, but its name is a time. */
 	uint64_t clock_ms = backup->problem.code == STATUS_OK
@@ -81,7 +81,7 @@ find_base_before(const struct planner *planner, const struct branch *branch,
 		const struct survey_backup *backup = --end;
 		bool is_continued = backup->branch == branch;
 
-		if (!is_before(planner, backup, until_ms) ||
+		if (!planner_is_before(planner, backup, until_ms) ||
 		    !may_be_base(planner, branch, backup))
 			continue;
 		/* The survey may have taken a copy's backup for its own. */

@@ -212,6 +212,46 @@ class ShardChoices(ChoiceCase):
         self.on_each_place(self.refuses, "shard 1 has writes after")
         self.on_each_place(self.restores, KEYS, *NOW, shards=2)
 
+    def start_and_end_archiving(self) -> Deployment:
+        """Returns running shards whose archives have ended with KEYS."""
+        site, deployment = self.site, self.start()
+        nodes = self.running(*deployment.shards)
+        self.back_up(deployment, KEYS)
+        self.catch_up(*deployment.shards)
+        site.wait_for_archives(*nodes)
+        site.stop(*nodes)
+        site.advance(10)
+        for node in nodes:
+            del node.variables["KVSTORE_BACKUP_ARCHIVE"]
+        return deployment.start(init=False)
+
+    def back_up_late_write(self, shard: Shard) -> None:
+        """The default restore must then refuse."""
+        site, folder = self.site, "/shard-%d" % shard.number
+        write(shard.leader(), [shard.key("late")])
+        for place in site.live_places().values():
+            site.run(shard.leader(), "backup", "create", place + folder)
+            self.refuses(place, "shard %d" % shard.number)
+
+    def test_no_backup_after_the_archives_is_omitted_by_default(self) -> None:
+        second = self.start_and_end_archiving().shard(2)
+        self.back_up_late_write(second)
+        for place in self.site.live_places().values():
+            self.restores(place, KEYS, *NOW, shards=2)
+            self.restores(place + "/shard-2", [second.key("late")] + [
+                key for key in KEYS if key_slot(key) in second.slots])
+
+    def test_no_shard_added_after_the_archives_is_omitted(self) -> None:
+        deployment = self.start_and_end_archiving()
+        third = Deployment(self, 1, programs=self.programs).shard(1)
+        third.nodes[0].set_clock(self.site.ahead_s)
+        third.start()
+        self.operate(deployment, "add", third.endpoint())
+        self.operate(deployment, "move", "0-3999", "--to", "3")
+        moves.finish(deployment.shard(1), third)
+        third.number, third.slots = 3, MOVED
+        self.back_up_late_write(third)
+
     def test_shards_that_stop_in_turn_keep_their_last_writes(self) -> None:
         site, deployment = self.site, self.start()
         first, second = deployment.shards
