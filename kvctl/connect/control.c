@@ -60,12 +60,27 @@ check_runtime_owner(
 	return status;
 }
 
-const char *
-control_default_directory(void)
+/* Returns the value of KVSTORE_DATA_DIR, or NULL if it is unset or empty. */
+static const char *
+read_directory_variable(void)
 {
 	const char *directory = getenv("KVSTORE_DATA_DIR");
 
-	return directory != NULL && directory[0] != '\0' ? directory : "./data";
+	return directory != NULL && directory[0] != '\0' ? directory : NULL;
+}
+
+const char *
+control_default_directory(void)
+{
+	const char *directory = read_directory_variable();
+
+	return directory != NULL ? directory : "./data";
+}
+
+bool
+control_has_directory_variable(void)
+{
+	return read_directory_variable() != NULL;
 }
 
 enum status
@@ -94,6 +109,7 @@ control_find_runtime(
 	if (status == STATUS_OK || status == STATUS_UNAVAILABLE)
 		return status;
 	if (kvctl->data_dir == NULL &&
+	    (chosen_store.is_service || !control_has_directory_variable()) &&
 	    (status == STATUS_NOT_FOUND ||
 		path_exists(CONTROL_RUNTIME_DIR_SYSTEM))) {
 		/* What is called so here need not be a node's. */

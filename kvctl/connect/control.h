@@ -27,6 +27,9 @@ struct kvctl;
 /* Returns the data directory of a server that is started here without flags. */
 const char *control_default_directory(void);
 
+/* Returns true if KVSTORE_DATA_DIR has named that directory. */
+bool control_has_directory_variable(void);
+
 /*
  * Puts the runtime directory of a data directory into `path`. NOT_FOUND: no
  * node has run there. UNAVAILABLE: it is a copy, which has not run yet.

@@ -24,6 +24,7 @@
 /* The node in ./data, or the installed service. */
 struct candidate {
 	char name[PATH_BYTES_MAX];
+	bool is_named; /* by KVSTORE_DATA_DIR */
 	bool exists;
 	bool is_stopped;
 	bool qualifies; /* it runs, and this user may operate it */
@@ -77,6 +78,7 @@ examine_directory(const struct kvctl *kvctl, struct candidate *candidate)
 	    control_default_directory(), candidate->node.runtime, &ignored);
 
 	candidate->node.directory = control_default_directory();
+	candidate->is_named = control_has_directory_variable();
 	snprintf(candidate->name, sizeof(candidate->name), "the node in %s",
 	    candidate->node.directory);
 	candidate->exists = status == STATUS_OK || status == STATUS_UNAVAILABLE;
@@ -216,6 +218,12 @@ choose_store(struct choice *choice)
 		code = take_configured_endpoints(choice);
 	if (code != EXIT_DONE)
 		return code;
+	/* No other node of this host replaces one that the user has named. */
+	if (chosen_store.endpoints == NULL && choice->directory.is_named &&
+	    !choice->directory.qualifies) {
+		choice->running = NULL;
+		return EXIT_DONE;
+	}
 	if (chosen_store.endpoints == NULL)
 		take_port_of_this_host(choice);
 	/* kvctl config only shows the settings, and so logs in nowhere. */
@@ -235,7 +243,9 @@ choose_route(const struct choice *choice)
 {
 	enum store_use use = store_rule_use(choice->kvctl->verb);
 	const struct candidate *local =
-	    choice->directory.exists ? &choice->directory : &choice->service;
+	    choice->directory.exists || choice->directory.is_named
+	    ? &choice->directory
+	    : &choice->service;
 
 	chosen_store.is_remote = use == STORE_BY_ENDPOINT ||
 	    (use == STORE_BY_EITHER && !local->exists &&
