@@ -1,6 +1,7 @@
 #include "kvctl/cli/descendants.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +13,7 @@
 #include "common/base/mem.h"
 #include "common/os/sleep.h"
 #include "common/os/small_file.h"
+#include "kvctl/cli/kvctl.h"
 
 /* Between two rounds of SIGKILL. */
 #define PAUSE_MS_MIN 2
@@ -76,12 +78,13 @@ list_processes(struct process **out)
 	return count;
 }
 
-void
+pid_t
 descendants_signal(int number)
 {
 	struct process *all;
 	size_t count = list_processes(&all);
 	size_t found = 0;
+	pid_t refused = 0;
 
 	/* A breadth-first search, whose queue is the front of the array. */
 	for (size_t visited = 0; visited <= found; visited++) {
@@ -94,24 +97,35 @@ descendants_signal(int number)
 				continue;
 			all[i] = all[found];
 			all[found++] = child;
-			(void)kill(child.pid, number);
+			if (kill(child.pid, number) != 0 && errno == EPERM)
+				refused = child.pid;
 		}
 	}
 	mem_free(all);
+	return refused;
 }
 
-void
+bool
 descendants_kill(void)
 {
+	bool has_killed_all = true;
 	uint64_t pause_ms = 0;
 	pid_t reaped;
 
 	/* A process may have forked after the list was read. */
 	do {
-		descendants_signal(SIGKILL);
+		pid_t refused = descendants_signal(SIGKILL);
+
 		pause_ms = backoff_next(pause_ms, PAUSE_MS_MIN, PAUSE_MS_MAX);
 		sleep_ms(pause_ms);
 		while ((reaped = waitpid(-1, NULL, WNOHANG)) > 0)
 			continue;
+		if (refused != 0 && reaped == 0 && has_killed_all) {
+			has_killed_all = false;
+			kvctl_warn("cannot stop process %d, which belongs to "
+				   "another user; waiting for it to exit",
+			    (int)refused);
+		}
 	} while (reaped == 0);
+	return has_killed_all;
 }

@@ -8,10 +8,19 @@
 #ifndef KVCTL_CLI_DESCENDANTS_H
 #define KVCTL_CLI_DESCENDANTS_H
 
-/* Signals parents before their children. */
-void descendants_signal(int number);
+#include <stdbool.h>
+#include <sys/types.h>
 
-/* Sends SIGKILL and reaps children until none is left. */
-void descendants_kill(void);
+/*
+ * Signals parents before their children. Returns a process that the caller may
+ * not signal, or 0.
+ */
+pid_t descendants_signal(int number);
+
+/*
+ * Sends SIGKILL and reaps children until none is left. If it may not kill one,
+ * it warns at once, waits for its exit, and returns false.
+ */
+bool descendants_kill(void);
 
 #endif

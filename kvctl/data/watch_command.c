@@ -144,7 +144,7 @@ wait_for_command(pid_t pid, const sigset_t *signals)
 		interrupt = info.si_signo;
 		/* Ctrl-C has already reached the command. */
 		if (info.si_code != SI_KERNEL || interrupt == SIGHUP)
-			descendants_signal(interrupt);
+			(void)descendants_signal(interrupt);
 	}
 	if (interrupt != 0)
 		raise(interrupt);

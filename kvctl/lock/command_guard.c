@@ -123,12 +123,12 @@ finish(const struct guard_process *guard)
 }
 
 static _Noreturn void
-kill_and_finish(const struct guard_process *guard)
+kill_and_finish(struct guard_process *guard)
 {
 	/* This needs no /proc. */
 	if (guard->command != 0)
 		(void)kill(guard->command, SIGKILL);
-	descendants_kill();
+	guard->outcome.has_escaped |= !descendants_kill();
 	finish(guard);
 }
 
@@ -217,7 +217,7 @@ static void
 terminate(struct guard_process *guard)
 {
 	guard->is_terminating = true;
-	descendants_signal(SIGTERM);
+	guard->outcome.has_escaped |= descendants_signal(SIGTERM) != 0;
 }
 
 /* Returns true if any descendant still runs. */
@@ -416,9 +416,9 @@ command_guard_wait(struct command_guard *guard, uint64_t until_ms)
 	if (result > 0)
 		return report;
 	/* The guard's orphans are now children of this process. */
-	descendants_kill();
 	guard->pid = 0;
-	return (struct guard_report){.event = GUARD_DIED};
+	return (struct guard_report){
+	    .event = GUARD_DIED, .has_escaped = !descendants_kill()};
 }
 
 void

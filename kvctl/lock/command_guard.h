@@ -45,6 +45,7 @@ struct guard_report {
 	enum guard_event event;
 	int wait_status; /* of the command, if it has run */
 	int interrupt; /* the last signal that asked kvctl to end, or 0 */
+	bool has_escaped; /* a process of another user could not be signalled */
 };
 
 /* Forks the guard, which waits for command_guard_start(). */

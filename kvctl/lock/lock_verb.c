@@ -287,13 +287,14 @@ conclude(struct lock_run *run, struct guard_report report)
 	release_lock(run);
 	if (report.event == GUARD_DIED)
 		return kvctl_say(EXIT_NO_PROCESS,
-		    "the process lock-guard has died, so the command was "
-		    "killed");
+		    "the process lock-guard has died%s",
+		    report.has_escaped ? "" : ", so the command was killed");
 	if (report.event == GUARD_OVERDUE ||
 	    run->failure.code == STATUS_CONFLICT)
 		return kvctl_say(EXIT_LOCK_LOST, "lost the lock %s%s: %s",
 		    run->name,
-		    report.event == GUARD_OVERDUE && run->options.argv != NULL
+		    report.event == GUARD_OVERDUE &&
+			    run->options.argv != NULL && !report.has_escaped
 			? ", and stopped the command"
 			: "",
 		    run->failure.code != STATUS_OK
