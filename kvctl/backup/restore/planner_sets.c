@@ -61,9 +61,10 @@ find_last(const struct planner *planner)
 	return NULL;
 }
 
-/* Returns true if a shard's archive continues after its backup in the set. */
+/* Returns true if a shard's archive continues after the set, or may do so. */
 static bool
-has_later_archive(const struct planner *planner, const struct survey_set *set)
+may_have_later_archive(
+    const struct planner *planner, const struct survey_set *set)
 {
 	const struct branch_list *all = &planner->survey->branches;
 
@@ -72,8 +73,9 @@ has_later_archive(const struct planner *planner, const struct survey_set *set)
 
 		if (history_shard(branch) != 0 &&
 		    survey_url_is_in(branch->place->url, set->url) &&
-		    branch->archived_ms >=
-			backup_order_name_time(set->name) * 1000)
+		    (branch->archived_ms >=
+			    backup_order_name_time(set->name) * 1000 ||
+			place_has_unreadable_archive(branch->place)))
 			return true;
 	}
 	return false;
@@ -90,7 +92,7 @@ planner_find_set(const struct planner *planner)
 	if (request->histories != NULL)
 		return NULL;
 	return !request->has_moment ||
-		(request->is_default && !has_later_archive(planner, set))
+		(request->is_default && !may_have_later_archive(planner, set))
 	    ? set
 	    : NULL;
 }

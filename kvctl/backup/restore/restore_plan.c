@@ -237,10 +237,9 @@ may_have_archive(const struct branch_list *branches)
 {
 	for (size_t i = 0; i < branches->count; i++) {
 		const struct branch *branch = branches->branches[i];
-		enum status problem = branch->place->archive_problem.code;
 
 		if (branch_has_archive(branch) ||
-		    (problem != STATUS_OK && problem != STATUS_NOT_FOUND))
+		    place_has_unreadable_archive(branch->place))
 			return true;
 	}
 	return false;

@@ -161,6 +161,13 @@ void survey_deinit(struct survey *survey);
 void branch_adopt(struct branch *branch, const struct provenance *provenance);
 
 static inline bool
+place_has_unreadable_archive(const struct place *place)
+{
+	return place->archive_problem.code != STATUS_OK &&
+	    place->archive_problem.code != STATUS_NOT_FOUND;
+}
+
+static inline bool
 branch_has_archive(const struct branch *branch)
 {
 	return branch->timeline[0] != '\0';

@@ -1,5 +1,6 @@
 """What is restored from the backups of shards."""
 
+import glob
 import os
 import shutil
 from collections.abc import Sequence
@@ -251,6 +252,25 @@ class ShardChoices(ChoiceCase):
         moves.finish(deployment.shard(1), third)
         third.number, third.slots = 3, MOVED
         self.back_up_late_write(third)
+
+    def test_a_set_does_not_hide_an_unreadable_archive(self) -> None:
+        site, deployment = self.site, self.start()
+        self.back_up(deployment, [])
+        self.add_set(deployment, KEYS[:20])
+        self.write_keys(deployment, KEYS[20:])
+        self.catch_up(*deployment.shards)
+        site.lose(*self.running(*deployment.shards))
+        name = max(os.listdir(site.directory + "/sets"))
+        for archive in glob.glob(site.directory + "/shard-*/archive"):
+            shutil.rmtree(archive)
+            open(archive, "w").close()
+        self.refuses(site.directory, "append its name")
+        self.restores(site.directory + "/" + name, KEYS[:20], shards=2)
+        for denied in "LIST", "GET":
+            with self.subTest(denied):
+                site.bucket.fault = lambda method, key, denied=denied: (
+                    403 if method == denied and "/archive" in key else None)
+                self.refuses(site.url, "403")
 
     def test_shards_that_stop_in_turn_keep_their_last_writes(self) -> None:
         site, deployment = self.site, self.start()
