@@ -363,9 +363,9 @@ run_in_bucket(
 	return status == STATUS_OK ? EXIT_DONE : kvctl_refuse(&err);
 }
 
-/* `retention` is NULL for --drop. */
-static enum exit_code
-run(const struct kvctl *kvctl, const struct backup_retention *retention)
+enum exit_code
+prune_verb_run(
+    const struct kvctl *kvctl, const struct backup_retention *retention)
 {
 	return s3_is_url(kvctl->words[0]) ? run_in_bucket(kvctl, retention)
 					  : run_in_directory(kvctl, retention);
@@ -384,7 +384,7 @@ kvctl_backup_prune(const struct kvctl *kvctl)
 		    kvctl, of_retention, "cannot be combined with --drop");
 
 		return code == EXIT_DONE
-		    ? kvctl_confirm(kvctl, run(kvctl, NULL))
+		    ? kvctl_confirm(kvctl, prune_verb_run(kvctl, NULL))
 		    : code;
 	}
 
@@ -395,5 +395,5 @@ kvctl_backup_prune(const struct kvctl *kvctl)
 		return kvctl_say(EXIT_MISUSED,
 		    "--keep N or --keep-for TIME is required: the number of "
 		    "newest backups to keep, or a duration such as 14d");
-	return kvctl_confirm(kvctl, run(kvctl, &retention));
+	return kvctl_confirm(kvctl, prune_verb_run(kvctl, &retention));
 }

@@ -7,6 +7,13 @@
 #include "storaged/backup/backup_retention.h"
 
 /*
+ * Prunes the place in kvctl->words[0], and prints any failure. `retention` is
+ * NULL for --drop.
+ */
+enum exit_code prune_verb_run(
+    const struct kvctl *kvctl, const struct backup_retention *retention);
+
+/*
  * Prunes each store of the survey's only place, in a bucket. Prints all
  * failures but the last, which it returns.
  */

@@ -9,6 +9,7 @@
 #include "kvctl/backup/bucket/bucket_catalog.h"
 #include "kvctl/backup/bucket/bucket_layout.h"
 #include "kvctl/backup/bucket/bucket_prune.h"
+#include "kvctl/backup/restore/prune_verb.h"
 #include "kvctl/backup/restore/restore_plan.h"
 #include "kvctl/backup/restore/survey_read.h"
 #include "kvctl/cli/field.h"
@@ -72,15 +73,13 @@ prune_by_count(const struct set_prune *run, const struct shard_place *place)
 {
 	size_t count = count_from(&place->list, run->oldest_set);
 	struct arguments arguments = {0};
-	char keep[sizeof("18446744073709551615")];
 	const char *words[] = {place->path};
 	struct kvctl prune = *run->kvctl;
 
-	snprintf(keep, sizeof(keep), "%zu", count > 0 ? count : 1);
-	arguments.options[OPTION_KEEP] = keep;
 	prune.arguments = &arguments;
 	prune.words = words;
-	return kvctl_backup_prune(&prune);
+	return prune_verb_run(
+	    &prune, &(struct backup_retention){.count = count > 0 ? count : 1});
 }
 
 static bool
