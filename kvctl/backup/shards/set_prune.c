@@ -19,6 +19,7 @@
 struct set_prune {
 	const struct kvctl *kvctl;
 	const struct backup_sets *sets;
+	struct backup_list counted; /* the sets, for the retention */
 	const char *oldest_set; /* of those that stay */
 	json_t *newest; /* the shards in the newest record */
 	json_t *dropped; /* the shards in all records that were removed */
@@ -211,12 +212,12 @@ remove_records(struct set_prune *run, const struct backup_retention *retention,
 {
 	uint64_t now_s = clock_wall_ms(&clock_system) / 1000;
 	const struct backup_sets *sets = run->sets;
-	const struct backup *set = sets->list.backups;
+	const struct backup *set = run->counted.backups;
 
 	if (add_shards(sets, backup_list_newest(&sets->list, NULL)->name,
 		run->newest, err) != STATUS_OK)
 		return err->code;
-	for (; !backup_retention_keeps(retention, &sets->list, set, now_s);
+	for (; !backup_retention_keeps(retention, &run->counted, set, now_s);
 	     set++)
 		if (add_shards(sets, set->name, run->dropped, err) !=
 			STATUS_OK ||
@@ -226,9 +227,40 @@ remove_records(struct set_prune *run, const struct backup_retention *retention,
 	return STATUS_OK;
 }
 
-/* Sets are counted together, so a drill's would displace production's. */
+static bool
+is_broken(const struct survey_set *set)
+{
+	for (size_t i = 0; i < set->shard_count; i++)
+		if (set->shards[i].backup == NULL)
+			return true;
+	return set->problem.code != STATUS_OK;
+}
+
+/*
+ * A set that has lost a backup, as after `prune --drop`, must not displace a
+ * whole one. It counts as stale, and keeps its other backups until it expires.
+ */
+static void
+count_sets(struct set_prune *run, const struct survey *survey)
+{
+	const struct backup_list *all = &run->sets->list;
+
+	run->counted.backups = mem_new_array(all->count, sizeof(struct backup));
+	for (size_t i = 0; i < all->count; i++) {
+		struct backup *set =
+		    &run->counted.backups[run->counted.count++];
+
+		*set = all->backups[i];
+		for (size_t k = 0; k < survey->set_count; k++)
+			set->is_stale |=
+			    strcmp(survey->sets[k].name, set->name) == 0 &&
+			    is_broken(&survey->sets[k]);
+	}
+}
+
+/* Refuses beside a drill, whose sets would displace production's. */
 static enum status
-check_one_history(const struct set_prune *run, struct error *err)
+examine_sets(struct set_prune *run, struct error *err)
 {
 	const struct survey_options options = {.url = run->sets->root,
 	    .depth = SURVEY_SHARDS,
@@ -244,6 +276,8 @@ check_one_history(const struct set_prune *run, struct error *err)
 			    "and remove one there with kvctl backup prune "
 			    "--drop",
 			    survey.sets[i].name, run->sets->root);
+	if (status == STATUS_OK)
+		count_sets(run, &survey);
 	survey_close(&survey);
 	return status;
 }
@@ -261,7 +295,7 @@ set_prune_run(const struct kvctl *kvctl, const struct backup_sets *sets,
 	struct error err;
 
 	/* The records go first, so that no set is left incomplete. */
-	if (check_one_history(&run, &err) != STATUS_OK ||
+	if (examine_sets(&run, &err) != STATUS_OK ||
 	    remove_records(&run, retention, &err) != STATUS_OK ||
 	    backup_sets_list(sets, "", &names, &err) != STATUS_OK)
 		code = kvctl_refuse(&err);
@@ -275,6 +309,7 @@ set_prune_run(const struct kvctl *kvctl, const struct backup_sets *sets,
 			code = EXIT_REFUSED;
 	}
 	name_list_deinit(&names);
+	backup_list_deinit(&run.counted);
 	json_decref(run.newest);
 	json_decref(run.dropped);
 	return code;

@@ -338,8 +338,13 @@ class ShardChoices(ChoiceCase):
             self.assertCountEqual(self.run_printed(refusal),
                                   [["real"], ["drill", "real"]])
             self.drop(place + "/shard-1", ["drill", "real"])
-            self.operate(production, "backup", place, "--keep", "1")
+            self.operate(production, "backup", place, "--keep", "3")
+            self.assertEqual(self.expect(
+                0, "backup", "list", place + "/shard-1",
+                "-o", "json").count('"name"'), 3)
             self.restores(place, ["real"], shards=1)
+            self.operate(production, "backup", place, "--keep", "1")
+            self.marks_incomplete(place, 0)
 
     def test_shards_of_two_backups_do_not_rejoin(self) -> None:
         deployment = self.start_without_archives()
