@@ -313,14 +313,14 @@ node_client_call_typed(struct node_client *node,
     const struct frame_request *request, struct frame_reply *reply,
     struct error *err)
 {
-	enum status status = node_client_call(node, request, reply, err);
 	struct frame_request typed = *request;
 
-	if (status == STATUS_OK ||
-	    reply->failure.status != FRAME_STATUS_WRONG_TYPE ||
-	    frame_opcode_is_write((uint8_t)request->opcode))
-		return status;
-	typed.flags |= FRAME_WITH_TYPES;
+	if ((typed.opcode == FRAME_OPCODE_GET ||
+		typed.opcode == FRAME_OPCODE_MULTI_GET ||
+		typed.opcode == FRAME_OPCODE_SCAN ||
+		typed.opcode == FRAME_OPCODE_LIST) &&
+	    (typed.flags & FRAME_KEYS_ONLY) == 0)
+		typed.flags |= FRAME_WITH_TYPES;
 	return node_client_call(node, &typed, reply, err);
 }
 

@@ -62,10 +62,7 @@ enum status
 node_client_call(struct node_client *node, const struct frame_request *request,
     struct frame_reply *out, struct error *err) MUST_CHECK;
 
-/*
- * Like node_client_call(), but repeats a read of a collection with
- * FRAME_WITH_TYPES.
- */
+/* Like node_client_call(), but a read of values gets FRAME_WITH_TYPES. */
 enum status node_client_call_typed(struct node_client *node,
     const struct frame_request *request, struct frame_reply *reply,
     struct error *err) MUST_CHECK;
