@@ -175,9 +175,7 @@ check_worker(struct doctor *doctor, const char *name, const char *role,
     const struct doctor_process *process)
 {
 	if (!process->has_no_new_privs)
-		add(doctor->faults,
-		    "%s is not sandboxed: install this release, and restart it",
-		    name);
+		add(doctor->faults, "%s is not sandboxed", name);
 	else if (doctor->has_filters && !process->has_filter)
 		add(doctor->faults,
 		    "%s has no system call filter: see its log for the reason "

@@ -30,8 +30,9 @@ facts_source_ask_server(const struct kvctl *kvctl, json_t **out)
 	    "or cannot write its runtime directory");
 }
 
-void
-facts_source_add_store(const struct kvctl *kvctl, json_t *facts)
+/* Adds `store`, or `store_silent`, from the node on this host. */
+static void
+add_store(const struct kvctl *kvctl, json_t *facts)
 {
 	struct error err;
 	json_t *store;
@@ -49,7 +50,7 @@ facts_source_complete(const struct kvctl *kvctl, json_t *facts)
 	struct kvctl brief = *kvctl;
 	struct error ignored;
 
-	facts_source_add_store(kvctl, facts);
+	add_store(kvctl, facts);
 	brief.timeout_ms = NODE_FACTS_TIMEOUT_MS;
 	if (node_facts_need_cluster(facts))
 		json_object_set_new(

@@ -15,10 +15,7 @@
  */
 enum exit_code facts_source_ask_server(const struct kvctl *kvctl, json_t **out);
 
-/* Adds `store`, or `store_silent`, from the node on this host. */
-void facts_source_add_store(const struct kvctl *kvctl, json_t *facts);
-
-/* Adds all that the verdict needs from that node, and the verdict. */
+/* Adds all that the verdict needs from the local node, and the verdict. */
 void facts_source_complete(const struct kvctl *kvctl, json_t *facts);
 
 #endif

@@ -1,6 +1,6 @@
 /*
  * restore_record - the plan from which a shard's store was restored
- * (../shard_backup/FORMAT.md).
+ * (../backup/shards/FORMAT.md).
  *
  * The record is a file in the data directory, so no backup has it. It lapses
  * when the slot table is next written, as by a rejoin.

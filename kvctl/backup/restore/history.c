@@ -246,18 +246,34 @@ history_collect(
 		}
 }
 
-void
-history_find_tips(const struct branch_list *all, struct branch_list *out)
+static void
+find_tips(
+    const struct branch_list *all, bool is_per_store, struct branch_list *out)
 {
 	for (size_t i = 0; i < all->count; i++) {
+		struct branch *branch = all->branches[i];
 		bool is_tip = true;
 
 		for (size_t k = all->count; is_tip && k-- > 0;)
-			is_tip = !history_continues(
-			    all, all->branches[k], all->branches[i]);
+			if (!is_per_store ||
+			    history_is_same_store(all->branches[k], branch))
+				is_tip = !history_continues(
+				    all, all->branches[k], branch);
 		if (is_tip)
-			branch_list_add(out, all->branches[i]);
+			branch_list_add(out, branch);
 	}
+}
+
+void
+history_find_tips(const struct branch_list *all, struct branch_list *out)
+{
+	find_tips(all, false, out);
+}
+
+void
+history_find_store_tips(const struct branch_list *all, struct branch_list *out)
+{
+	find_tips(all, true, out);
 }
 
 static bool

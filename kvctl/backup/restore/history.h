@@ -55,6 +55,10 @@ history_end_ms(const struct branch_list *all, const struct branch *branch);
 /* Appends the tips. */
 void history_find_tips(const struct branch_list *all, struct branch_list *out);
 
+/* Appends the branches that no branch of the same store continues. */
+void
+history_find_store_tips(const struct branch_list *all, struct branch_list *out);
+
 /* Fills an empty list with the branches of a tip's history, the tip first. */
 void history_collect(
     const struct branch_list *all, struct branch *tip, struct branch_list *out);

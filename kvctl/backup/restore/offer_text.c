@@ -8,7 +8,6 @@
 #include "kvctl/cli/shell_word.h"
 #include "kvctl/cli/time_text.h"
 #include "kvctl/backup/restore/history.h"
-#include "kvctl/backup/restore/place_local.h"
 #include "kvctl/backup/restore/survey_read.h"
 
 /* Prints a space, and the word as a shell needs it. */
@@ -73,9 +72,7 @@ static void
 describe_branch(FILE *file, const struct restore_offer *offer)
 {
 	const struct branch *branch = offer->branch;
-	uint64_t write_ms = branch->local != NULL
-	    ? place_local_last_write(branch).stamp_ms
-	    : branch->last_write_ms;
+	uint64_t write_ms = offer->survey->probes->last_write_ms(branch);
 	char time[TIME_TEXT_BYTES];
 	char id[BRANCH_ID_BYTES];
 

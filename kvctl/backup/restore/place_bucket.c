@@ -49,12 +49,9 @@ read_end(struct branch *branch, struct error *err)
 		    timeline, &branch->last_write_ms, err);
 	branch->archived_ms = timeline->head.archived_s * 1000;
 	branch_adopt(branch, &branch->head);
-	branch->end_problem.code = STATUS_OK;
 	/* The newest piece may need a key or right that a restore does not. */
-	if (status != STATUS_INVALID && status != STATUS_VERSION)
-		return status;
-	(void)error_copy(&branch->end_problem, err);
-	return STATUS_OK;
+	return status == STATUS_INVALID || status == STATUS_VERSION ? STATUS_OK
+								    : status;
 }
 
 enum status

@@ -185,23 +185,6 @@ note_rival(const struct branch *tip, struct buffer *notes)
 	    id, last_seen, tip->place->url, id);
 }
 
-/* Retention is for each store, so only a branch of that store continues one. */
-static void
-find_store_tips(const struct branch_list *all, struct branch_list *out)
-{
-	for (size_t i = 0; i < all->count; i++) {
-		bool is_tip = true;
-
-		for (size_t k = all->count; is_tip && k-- > 0;)
-			is_tip = !history_is_same_store(
-				     all->branches[k], all->branches[i]) ||
-			    !history_continues(
-				all, all->branches[k], all->branches[i]);
-		if (is_tip)
-			branch_list_add(out, all->branches[i]);
-	}
-}
-
 enum status
 prune_spare_decide(struct survey *survey, const struct place *place,
     const struct backup_retention *retention, struct prune_verdict *verdicts,
@@ -215,7 +198,8 @@ prune_spare_decide(struct survey *survey, const struct place *place,
 	for (size_t i = 0; i < survey->branches.count; i++)
 		if (survey->branches.branches[i]->place == place)
 			branch_list_add(&own, survey->branches.branches[i]);
-	find_store_tips(&own, &tips);
+	/* Retention is for each store. */
+	history_find_store_tips(&own, &tips);
 	lineages = mem_new_array(tips.count, sizeof(*lineages));
 	for (size_t i = 0; i < tips.count; i++) {
 		lineages[i] = (struct lineage){

@@ -246,7 +246,8 @@ complete(const struct restore_offers *offers, struct draft *draft)
 		split(offers, draft, &plan.rivals);
 	else
 		offers->on_offer(offers->context,
-		    &(struct restore_offer){.branch = draft->branch,
+		    &(struct restore_offer){.survey = offers->survey,
+			.branch = draft->branch,
 			.request = draft->request,
 			.plan = &plan,
 			.failure = status != STATUS_OK ? &err : NULL});
@@ -322,10 +323,11 @@ find_complete(const struct survey *survey, const struct survey_set *newest)
 static void
 offer_set(const struct restore_offers *offers, const struct survey_set *set)
 {
-	struct restore_offer offer = {.request = {.url = set->url,
-					  .name = set->name,
-					  .shard = offers->request.shard,
-					  .prefers_shards = true}};
+	struct restore_offer offer = {.survey = offers->survey,
+	    .request = {.url = set->url,
+		.name = set->name,
+		.shard = offers->request.shard,
+		.prefers_shards = true}};
 	struct restore_plan plan;
 	struct error err;
 

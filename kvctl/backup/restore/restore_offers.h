@@ -9,6 +9,7 @@
 #include "kvctl/backup/restore/restore_plan.h"
 
 struct restore_offer {
+	const struct survey *survey;
 	const struct branch *branch; /* a tip of its history; NULL for a set */
 	struct restore_request request;
 	const struct restore_plan *plan;

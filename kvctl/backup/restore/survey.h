@@ -56,7 +56,6 @@ struct branch {
 	uint64_t end_ms; /* of its archive or its backups */
 	uint64_t archived_ms; /* the archive has every write up to then */
 	uint64_t last_write_ms; /* 0: unknown */
-	struct error end_problem; /* OK, or why a bucket's end is unreadable */
 	bool is_stopped; /* the archive ends with a clean stop */
 	bool is_rolled_back; /* its node continued without its last writes */
 	struct provenance head; /* of the archive's end */
@@ -72,7 +71,7 @@ struct branch {
 	/* Of the slots in the tables that name it; 0 if there are none: */
 	uint64_t epoch_min;
 	uint64_t epoch_max;
-	/* The last result of branch_inspect(): */
+	/* The last result of planner_inspect(): */
 	struct provenance inspected;
 	uint64_t inspected_ms;
 	/* Private to the adapters; at most one is set: */
@@ -90,7 +89,7 @@ struct set_shard {
 	const struct survey_backup *backup; /* NULL: it is missing */
 };
 
-/* One backup of all shards (../shard_backup/FORMAT.md). */
+/* One backup of all shards (../shards/FORMAT.md). */
 struct survey_set {
 	char url[PATH_BYTES_MAX]; /* of the folder that has `sets` */
 	char name[BACKUP_NAME_BYTES];
