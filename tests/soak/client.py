@@ -8,6 +8,7 @@ from typing import Any
 
 from soak.link import Interrupted, Link
 from soak.world import World
+from support.nodes.node import SLOWNESS
 
 
 class Client:
@@ -75,7 +76,8 @@ class Client:
 
     def run(self, stop: threading.Event) -> None:
         try:
-            while not stop.wait(self.pause_s):
+            # At the full pace, a slow build would only build up a backlog.
+            while not stop.wait(self.pause_s * SLOWNESS):
                 self.step_count += self.attempt(self.step)
         except Exception:
             self.failure = traceback.format_exc()

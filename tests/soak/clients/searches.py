@@ -1,16 +1,19 @@
 """Random queries, which must agree with a scan of the documents, and imports
 that outrun their index."""
 
+from typing import Any
+
 from soak.client import Client
 from soak.link import accept, classify, is_error
 from soak.world import IMPORT_DATABASE, SEARCH_DATABASE, World
 from support.clients.binary_client import BinaryClient
-from support.nodes.node import PATIENCE
+from support.nodes.node import PATIENCE, SLOWNESS
 from support.search.oracle import Documents, Oracle
 from support.search.scan import scan
 from support.search.vectors import random_shape
 from support.search.writes import Writes, is_misfit
 
+DEFAULT_TIMEOUT_MS = 5000
 KEY_COUNT = 300
 ROUND_COUNT = 6
 ROUND_DOCUMENTS = 100
@@ -30,7 +33,14 @@ class Searches(Client):
         self.binary = self.connect(kind=BinaryClient, database=SEARCH_DATABASE)
         self.writes = Writes(self.chance, KEY_COUNT, random_shape(self.chance))
         self.oracle = Oracle(self.chance, self.writes.shape, self.scan,
-                             [self.reader.call])
+                             [self.query])
+
+    def query(self, *command: Any) -> Any:
+        """A slow build also indexes slowly, and a query waits for that."""
+        if command[0] in ("FT.SEARCH", "FT.AGGREGATE"):
+            command = (*command[:3], "TIMEOUT", DEFAULT_TIMEOUT_MS * SLOWNESS,
+                       *command[3:])
+        return self.reader.call(*command)
 
     def scan(self, known: Documents) -> Documents:
         return self.binary.use(lambda binary: scan(
