@@ -118,7 +118,7 @@ class Tracking(Listener):
 
 
 class Watcher(Listener):
-    """An HTTP watch reports each change, or a gap."""
+    """An HTTP watch reports each change, a gap, or that its node lags."""
 
     def __init__(self, world: World, seed: int, name: str) -> None:
         super().__init__(world, seed, name, port="http", kind=self.open_watch)
@@ -139,8 +139,8 @@ class Watcher(Listener):
         self.link.call("DEL", key)
         for expected in "put", "delete":
             change, = self.listener.use(lambda watch: watch.changes(1))
-            if change["event"] == "gap":
-                raise Interrupted("a gap")
+            if change["event"] in ("gap", "stale"):
+                raise Interrupted(change)
             assert (change["event"], change["key"]) == (expected, key), change
 
 
