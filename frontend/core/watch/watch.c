@@ -54,10 +54,14 @@ watch_scope_slot(const struct watcher_options *options)
 	    : slot_of_prefix(options->database, options->prefix);
 }
 
-/* `table` is NULL for a store that is not a shard. */
+/* Judges by the worker's present view. Only a shard has a table. */
 static bool
-watch_scope_is_served(const struct slot_table *table, int slot)
+watch_scope_is_served(const struct watcher *watcher)
 {
+	const struct slot_table *table =
+	    view_reader_slots(watcher->watch->front->reader);
+	int slot = watcher->slot;
+
 	return table == NULL || table->is_whole ||
 	    (slot < 0 ? slot != SLOT_EVERY : slot_table_serves(table, slot));
 }
@@ -559,6 +563,11 @@ load_page(struct watcher *watcher, struct watch_event *out)
 		(void)report_end(watcher, WATCH_END_UNREADABLE, out);
 		return STEP_DELIVERED;
 	}
+	/* The page is of a newer view, which hides the keys that have moved. */
+	if (!watch_scope_is_served(watcher)) {
+		(void)report_end(watcher, WATCH_END_FOREIGN, out);
+		return STEP_DELIVERED;
+	}
 	return buffer_size(&watcher->load.page) > 0 ||
 		watcher->load.is_last_page
 	    ? STEP_ON
@@ -678,8 +687,7 @@ find_end(const struct watcher *watcher)
 
 	if (watcher->session == NULL || watcher->has_ended)
 		return WATCH_END_NONE;
-	if (!watch_scope_is_served(
-		view_reader_slots(watch->front->reader), watcher->slot))
+	if (!watch_scope_is_served(watcher))
 		return WATCH_END_FOREIGN;
 	if (watcher->reader != NULL && watcher->is_in_group)
 		return WATCH_END_NONE;
