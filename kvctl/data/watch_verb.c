@@ -35,6 +35,7 @@ struct watch {
 	const char *command; /* NULL: changes are printed */
 	struct event_reader reader;
 	struct failover values; /* by which long ones are asked for */
+	struct buffer place; /* the last one whose event was handled */
 	bool is_begun; /* the first event has come */
 	uint64_t left; /* changes, before it ends */
 };
@@ -166,6 +167,8 @@ take(struct watch *watch, struct frame_event *event, struct error *err)
 		print_json(event);
 	else if (event->kind != FRAME_EVENT_PLACE)
 		show(watch, event);
+	if (event->place.size > 0)
+		buffer_replace(&watch->place, event->place);
 	if (is_change(event))
 		watch->left--;
 	return STATUS_OK;
@@ -199,7 +202,7 @@ is_unread(const struct watch *watch)
 static enum exit_code
 follow(struct watch *watch)
 {
-	struct buffer *place = &watch->reader.place;
+	struct buffer *place = &watch->place;
 	struct frame_event event;
 	enum exit_code code;
 	struct error err;
@@ -219,7 +222,7 @@ follow(struct watch *watch)
 			  "a watch covers one shard: use a prefix with a whole "
 			  "hash tag, such as {user:7}, or watch each shard "
 			  "with --shard N");
-		if (watch->is_begun && buffer_size(place) > 0)
+		if (buffer_size(place) > 0)
 			fprintf(stderr, "kvctl: to resume, use --after %.*s\n",
 			    (int)buffer_size(place),
 			    (const char *)buffer_slice(place).data);
@@ -249,6 +252,7 @@ watch_shard(struct watch *watch, const struct kvctl *kvctl, bool is_local)
 	code = follow(watch);
 	event_reader_deinit(&watch->reader);
 	failover_deinit(&watch->values);
+	buffer_deinit(&watch->place);
 	return code;
 }
 
