@@ -122,6 +122,20 @@ redis_export_count_evicted(
 	return STATUS_OK;
 }
 
+/*
+ * Returns true if the server has refused all writes since the cutover. After
+ * CONFIG REWRITE, a restart also closes one that was open meanwhile.
+ */
+static bool
+has_stayed_closed(const struct redis_export *export, struct slice position)
+{
+	struct export_owner owner;
+
+	return export->options.is_closed &&
+	    (!export_progress_find_owner(position, &owner) ||
+		owner.run == export->target.run);
+}
+
 /* Reads the target's position, unless this export ignores it. */
 static enum status
 load(struct redis_export *export, bool *found, struct error *err)
@@ -135,8 +149,7 @@ load(struct redis_export *export, bool *found, struct error *err)
 		return err->code;
 	*found = mark->type == REDIS_REPLY_TEXT &&
 	    (options->start != EXPORT_FROM_START || export->has_begun);
-	/* The server has refused all writes since the position was stored. */
-	if (!target->knows_writes && options->is_closed)
+	if (!target->knows_writes && has_stayed_closed(export, mark->text))
 		clients = CLIENTS_SILENT;
 	if (clients != CLIENTS_SILENT && !export->has_begun &&
 	    options->start == EXPORT_REPLACES)

@@ -45,8 +45,10 @@ redis_target_open(struct redis_target *target,
 	major = redis_info_number(info, "redis_version");
 	target->run = (uint32_t)checksum64(redis_info_find(info, "run_id"), 0) &
 	    EXPORT_RUN_MASK;
+	/* A restarted master can have this id too, but has not replicated. */
 	target->is_promoted =
-	    redis_info_is(info, "master_replid2", target->replication_id);
+	    redis_info_is(info, "master_replid2", target->replication_id) &&
+	    !redis_info_is(info, "total_net_repl_input_bytes", "0");
 	text_copy(target->replication_id, sizeof(target->replication_id),
 	    redis_info_find(info, "master_replid"));
 	if (major == 0 || target->replication_id[0] == '\0')
