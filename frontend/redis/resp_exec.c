@@ -418,6 +418,8 @@ resp_exec_run(struct resp *resp, struct request *request, bool is_among_scripts)
 
 	resp->is_sent = false;
 	facts.is_among_scripts = is_among_scripts;
+	facts.is_import = resp->session->waiter.passes_fences &&
+	    resp_transaction_count(transaction) > 1;
 	/*
 	 * After ANSWER_READS or ANSWER_WRITES, EXEC runs again in the other
 	 * class. That class then stands for the fact that caused the change.

@@ -4,8 +4,11 @@
 
 #include "common/base/mem.h"
 #include "common/base/text.h"
+#include "common/base/word.h"
 #include "common/codec/append.h"
 #include "common/engine/command/batch.h"
+#include "common/engine/command/import_failures.h"
+#include "common/engine/command/import_keys.h"
 #include "common/ipc/message.h"
 #include "common/protocols/workers/script_change.h"
 #include "common/protocols/workers/script_message.h"
@@ -70,6 +73,12 @@ struct outcome {
 	uint32_t set;
 };
 
+/* The commands of an import's MULTI that have failed so far. */
+struct failures {
+	uint32_t count;
+	char first[IMPORT_COMMAND_NAME_BYTES];
+};
+
 struct script_round {
 	struct tcp_store store;
 	const struct key_reader *reader; /* under `store`; or NULL */
@@ -88,6 +97,7 @@ struct script_round {
 	struct buffer refusals; /* of all scripts */
 	struct buffer published;
 	struct buffer called;
+	struct buffer import_mark; /* with the failures of its MULTI */
 	struct buffer batches; /* encoded, with their sizes */
 	struct batch_builder builder;
 	struct outcome *outcomes;
@@ -146,6 +156,7 @@ script_round_close(struct script_round *round)
 	buffer_deinit(&round->refusals);
 	buffer_deinit(&round->published);
 	buffer_deinit(&round->called);
+	buffer_deinit(&round->import_mark);
 	buffer_deinit(&round->batches);
 	batch_builder_deinit(&round->builder);
 	mem_free(round->outcomes);
@@ -371,6 +382,33 @@ run_queued(struct script_round *round, const struct script_request *multi,
 	return true;
 }
 
+/* As run_queued(), but the mark that an import sets gets the failures. */
+static bool
+run_imported(struct script_round *round, const struct script_request *multi,
+    struct script_client *client, uint32_t number, uint32_t count,
+    struct failures *failures)
+{
+	struct slice *words = round->arguments;
+	size_t begin = buffer_size(&round->replies);
+	bool goes_on;
+
+	if (failures->count > 0 && count == 3 &&
+	    slice_is_word(words[0], "SET") &&
+	    import_key_is_reserved(words[1]) &&
+	    import_value_is_mark(words[2])) {
+		buffer_replace(&round->import_mark, words[2]);
+		import_failures_write(
+		    failures->count, failures->first, &round->import_mark);
+		words[2] = buffer_slice(&round->import_mark);
+	}
+	goes_on = run_queued(round, multi, client, number, count);
+	if (slice_starts_with(text_behind(buffer_slice(&round->replies), begin),
+		slice_of_string("-")) &&
+	    failures->count++ == 0)
+		import_failures_name_command(words, count, failures->first);
+	return goes_on;
+}
+
 static uint32_t
 count_commands(struct slice commands)
 {
@@ -424,6 +462,8 @@ run_multi(struct script_round *round, const struct script_request *multi,
 {
 	struct slice commands = multi->text;
 	size_t mark = buffer_size(&round->replies);
+	bool is_import = script_request_is_import(multi);
+	struct failures failures = {0};
 	uint32_t number = 0;
 	uint32_t count;
 	struct error err;
@@ -448,7 +488,10 @@ run_multi(struct script_round *round, const struct script_request *multi,
 		bool goes_on;
 
 		take_arguments(round, &commands, count);
-		goes_on = run_queued(round, multi, client, number++, count);
+		goes_on = is_import
+		    ? run_imported(
+			  round, multi, client, number++, count, &failures)
+		    : run_queued(round, multi, client, number++, count);
 		if (is_discarded(round, multi, mark, goes_on))
 			return false;
 	}

@@ -1,6 +1,5 @@
 #include "kvctl/migrate/target/command_batch.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #include "common/base/array.h"
@@ -59,15 +58,13 @@ command_batch_drop(struct command_batch *batch, uint32_t cut)
 }
 
 void
-command_batch_name(
-    const struct command_batch *batch, uint32_t index, char *out, size_t size)
+command_batch_name(const struct command_batch *batch, uint32_t index,
+    char out[IMPORT_COMMAND_NAME_BYTES])
 {
 	struct slice rest = buffer_slice(&batch->bytes);
 	struct resp_parser parser;
 	size_t consumed;
 	size_t wanted;
-	size_t used = 0;
-	uint32_t first = 0;
 	struct error err;
 
 	resp_parser_init(&parser, SIZE_MAX / 2, SIZE_MAX / 2);
@@ -75,21 +72,7 @@ command_batch_name(
 		   &wanted, &err) == RESP_PARSED_COMMAND &&
 	    index-- > 0)
 		rest = slice_of(rest.data + consumed, rest.size - consumed);
-	/* The arguments of edit_script.h begin with the source's command. */
-	if (index == UINT32_MAX && parser.count > 3 &&
-	    slice_equal(parser.arguments[0], slice_of_string("EVALSHA")))
-		first = 3;
-	for (uint32_t i = first;
-	     index == UINT32_MAX && i < parser.count && i < first + 3; i++) {
-		struct slice word = parser.arguments[i];
-
-		if (i > first && used + 1 < size)
-			out[used++] = ' ';
-		for (size_t at = 0;
-		     at < word.size && at < 40 && used + 1 < size; at++)
-			out[used++] =
-			    isprint(word.data[at]) ? (char)word.data[at] : '?';
-	}
-	out[used] = '\0';
+	import_failures_name_command(
+	    parser.arguments, index == UINT32_MAX ? parser.count : 0, out);
 	resp_parser_deinit(&parser);
 }

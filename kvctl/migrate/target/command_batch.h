@@ -9,6 +9,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
+#include "common/engine/command/import_failures.h"
 
 /* A point between two commands, and the source's state there. */
 struct batch_cut {
@@ -42,7 +43,7 @@ command_batch_cut(struct command_batch *batch, const struct batch_cut *place);
 void command_batch_drop(struct command_batch *batch, uint32_t cut);
 
 /* Writes the first words of the command with this index, for a message. */
-void command_batch_name(
-    const struct command_batch *batch, uint32_t index, char *out, size_t size);
+void command_batch_name(const struct command_batch *batch, uint32_t index,
+    char out[IMPORT_COMMAND_NAME_BYTES]);
 
 #endif

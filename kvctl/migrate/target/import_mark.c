@@ -67,9 +67,7 @@ import_mark_write(const struct import_mark *mark, struct buffer *out)
 		buffer_printf(out, HOLDS_FIELDS);
 	if (mark->split_count > 0)
 		buffer_printf(out, " split %" PRIu64, mark->split_count);
-	if (mark->failed_count > 0)
-		buffer_printf(out, " failed %" PRIu32 " %s", mark->failed_count,
-		    mark->failed_command);
+	import_failures_write(mark->failed_count, mark->failed_command, out);
 }
 
 static void
@@ -108,8 +106,8 @@ import_mark_read(struct slice text, struct import_mark *out)
 		rest += strlen(HOLDS_FIELDS);
 	if (sscanf(rest, " split %" SCNu64 "%n", &out->split_count, &size) == 1)
 		rest += size;
-	(void)sscanf(rest, " failed %" SCNu32 " %90[^\n]", &out->failed_count,
-	    out->failed_command);
+	(void)sscanf(rest, IMPORT_FAILURES_HEADER "%" SCNu32 " %90[^\n]",
+	    &out->failed_count, out->failed_command);
 	take_id(copy, out->copy.id);
 	take_id(id, out->id);
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)

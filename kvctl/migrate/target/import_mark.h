@@ -10,6 +10,7 @@
 
 #include "common/base/buffer.h"
 #include "common/base/slice.h"
+#include "common/engine/command/import_failures.h"
 #include "common/engine/command/import_keys.h"
 #include "kvctl/migrate/spool/spool.h"
 
@@ -20,7 +21,6 @@ struct frame_reply;
 #define IMPORT_CLIENT_NAME "kvctl-import"
 #define IMPORT_MARK_KEY_BYTES 450
 #define IMPORT_MARK_BYTES_MAX 330
-#define IMPORT_MARK_COMMAND_BYTES 91
 
 enum import_phase {
 	IMPORT_COPYING, /* the copy is not all there */
@@ -43,12 +43,12 @@ struct import_mark {
 	bool holds_fields; /* some hash field may have a held deadline */
 	uint64_t split_count; /* transactions that other targets shared */
 	/*
-	 * Commands before `position` that failed and stopped the import, and
-	 * the first of them. The import does not resume until the user accepts
-	 * their loss.
+	 * Commands before `position` that failed, and the first of them, as the
+	 * node has recorded them. The import does not continue until the user
+	 * accepts their loss.
 	 */
 	uint32_t failed_count;
-	char failed_command[IMPORT_MARK_COMMAND_BYTES];
+	char failed_command[IMPORT_COMMAND_NAME_BYTES];
 };
 
 /* Returns true if the mark's replication id is one of a source's two. */

@@ -448,7 +448,7 @@ node_writer_put(struct node_writer *writer, const struct frame_request *request,
 struct commit {
 	struct node_writer *writer;
 	struct transaction *transaction;
-	struct buffer mark_text; /* the new one */
+	struct buffer mark_text; /* the new one; once committed, as stored */
 };
 
 /*
@@ -480,6 +480,11 @@ send_transaction(const struct commit *commit, struct redis_client *client,
 	redis_client_send_with(
 	    client, WORDS(key, buffer_slice(&commit->mark_text)), "SET");
 	*count = (transaction->script != NULL) + transaction->count + 2;
+	/* The node appends the failures of the commands. */
+	if (transaction->count > 0) {
+		redis_client_send_on(client, key, "GET @");
+		*count += 1;
+	}
 	if (transaction->last_database != commit->writer->mark_database) {
 		redis_client_send_with(client, WORDS(key, key),
 		    "COPY @ @ DB %d REPLACE", commit->writer->mark_database);
@@ -504,12 +509,15 @@ command_index(const struct transaction *transaction, uint32_t index)
 /* Returns OK without `is_committed` if a client has written the mark. */
 static enum status
 run_transaction(
-    const struct commit *commit, struct redis_client *client, struct error *err)
+    struct commit *commit, struct redis_client *client, struct error *err)
 {
 	struct transaction *transaction = commit->transaction;
 	const struct redis_reply *reply;
 	uint32_t count = 0;
 	uint32_t index;
+	/* The commands and the SET precede it. */
+	uint32_t get_index =
+	    (transaction->script != NULL) + transaction->count + 1;
 
 	if (send_transaction(commit, client, &count, err) != STATUS_OK ||
 	    redis_server_expect(client, 2, err) != STATUS_OK)
@@ -526,13 +534,12 @@ run_transaction(
 	reply = redis_reply_first(reply);
 	for (uint32_t i = 0; i < count; i++, reply = redis_reply_next(reply))
 		if (reply->type == REDIS_REPLY_ERROR &&
-		    transaction->failed_count++ == 0) {
-			transaction->failed_index =
-			    command_index(transaction, i);
+		    transaction->failed_count++ == 0)
 			error_set(err, STATUS_INVALID, "%.*s",
 			    (int)reply->text.size,
 			    (const char *)reply->text.data);
-		}
+		else if (i == get_index && reply->type == REDIS_REPLY_TEXT)
+			buffer_replace(&commit->mark_text, reply->text);
 	return transaction->failed_count > 0 ? STATUS_INVALID : STATUS_OK;
 }
 
@@ -553,6 +560,28 @@ explain_mark(struct node_writer *writer, struct slice mark, struct error *err)
 			    "the store was restored"
 			  : "the key with the import's progress was deleted; "
 			    "--replace copies all keys again");
+}
+
+/*
+ * Takes a mark that is neither the old nor the new one. An attempt without a
+ * reply may have committed, and recorded failures in the new one.
+ */
+static enum status
+judge_mark(struct commit *commit, struct slice text, struct error *err)
+{
+	struct slice sent = buffer_slice(&commit->mark_text);
+	struct import_mark mark;
+
+	if (!slice_starts_with(text, sent) ||
+	    !slice_starts_with(text_behind(text, sent.size),
+		slice_of_string(IMPORT_FAILURES_HEADER)) ||
+	    !import_mark_read(text, &mark))
+		return explain_mark(commit->writer, text, err);
+	buffer_replace(&commit->mark_text, text);
+	commit->transaction->is_committed = true;
+	commit->transaction->failed_count = mark.failed_count;
+	return error_set(
+	    err, STATUS_INVALID, "the reply with the reason was lost");
 }
 
 /* A transaction without a mark adopts the node's, and writes it back. */
@@ -584,11 +613,9 @@ try_commit(void *context, struct redis_client *client, struct error *err)
 			transaction->is_committed = transaction->count == 0 ||
 			    !slice_equal(
 				mark->text, buffer_slice(&writer->mark_text));
-			transaction->has_lost_replies =
-			    transaction->is_committed && transaction->count > 0;
 		} else if (!slice_equal(
 			       mark->text, buffer_slice(&writer->mark_text))) {
-			return explain_mark(writer, mark->text, err);
+			return judge_mark(commit, mark->text, err);
 		}
 		if (!transaction->is_committed &&
 		    run_transaction(commit, client, err) != STATUS_OK)
@@ -602,12 +629,12 @@ try_commit(void *context, struct redis_client *client, struct error *err)
  * recovery that has kept it. Nothing but the identity protects the copy.
  */
 static void
-accept_mark(struct node_writer *writer, const struct import_mark *mark)
+accept_mark(struct node_writer *writer)
 {
 	struct failover *nodes = &writer->link.nodes;
 
-	writer->mark = *mark;
-	nodes->is_bound = mark->phase == IMPORT_COPYING;
+	(void)import_mark_read(buffer_slice(&writer->mark_text), &writer->mark);
+	nodes->is_bound = writer->mark.phase == IMPORT_COPYING;
 	if (nodes->reached.is_known)
 		nodes->expected = nodes->reached;
 }
@@ -622,7 +649,6 @@ node_writer_commit(struct node_writer *writer, struct transaction *transaction,
 	enum status status;
 
 	transaction->is_committed = false;
-	transaction->has_lost_replies = false;
 	transaction->failed_count = 0;
 	/* A limit may be set at any time, and is harmless after the cutover. */
 	if (mark != NULL && mark->phase == IMPORT_FOLLOWING &&
@@ -636,7 +662,7 @@ node_writer_commit(struct node_writer *writer, struct transaction *transaction,
 		buffer_replace(
 		    &writer->mark_text, buffer_slice(&commit.mark_text));
 		if (mark != NULL)
-			accept_mark(writer, mark);
+			accept_mark(writer);
 	}
 	buffer_deinit(&commit.mark_text);
 	/* The mark itself may have been evicted. */

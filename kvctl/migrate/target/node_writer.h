@@ -86,14 +86,14 @@ struct transaction {
 
 	/* The results: */
 	bool is_committed;
-	bool has_lost_replies; /* so `failed_count` is unknown */
 	uint32_t failed_count;
-	uint32_t failed_index; /* of the first; UINT32_MAX: of no single one */
+	uint32_t failed_index; /* of a refusal; UINT32_MAX: no single command */
 };
 
 /*
  * Returns INVALID if the node refuses the transaction, or if some commands of a
- * committed one fail. Returns SHUTDOWN if the node has another mark, or none.
+ * committed one fail; the mark then records those, even if the reply is lost.
+ * Returns SHUTDOWN if the node has another mark, or none.
  * Commands that leave the mark as it is must be idempotent.
  */
 enum status node_writer_commit(struct node_writer *writer,

@@ -1,11 +1,9 @@
 #include "kvctl/migrate/target/target_stream.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "common/codec/decimal.h"
-#include "kvctl/cli/kvctl.h"
 
 /* A batch of this size is full. */
 #define BATCH_BYTES (1u << 20)
@@ -75,18 +73,13 @@ write_part(struct target_stream *stream, uint32_t cut, struct transaction *out,
 	    .first_database = stream->batch.start.selected,
 	    .last_database = end->selected,
 	    .mark = &mark};
-	/* A script would send every batch through a script worker. */
+	/* An import without documents needs neither Lua nor its rights. */
 	if (end->bytes > 0 &&
 	    memmem(out->commands.data, end->bytes, stream->state->script_digest,
 		EDIT_SCRIPT_DIGEST_BYTES) != NULL)
 		out->script = edit_script;
 	status = node_writer_commit(&stream->target->writer, out, err);
 	out->mark = NULL;
-	if (out->has_lost_replies)
-		kvctl_warn("the replies to %" PRIu32 " commands were lost, so "
-			   "a failure among them would go unnoticed; if the "
-			   "source is running, --compare all checks the copy",
-		    out->count);
 	if (out->is_committed) {
 		stream->is_mark_due = false;
 		stream->written += end->commands;
@@ -128,27 +121,18 @@ target_stream_accepts_loss(
 	return true;
 }
 
-/*
- * The mark is already past these commands, so it must say that they failed.
- * Keeps the refusal in `err`, unless the mark cannot be written.
- */
+/* The node has committed the other commands, and recorded these in the mark. */
 static enum status
-record_failures(struct target_stream *stream, uint32_t count,
-    const char *command, struct error *err)
+review_failures(struct target_stream *stream, const struct transaction *failed,
+    struct error *err)
 {
 	struct import_mark mark = stream->target->writer.mark;
-	struct error mark_err;
 
-	if (mark.failed_count == 0)
-		snprintf(mark.failed_command, sizeof(mark.failed_command), "%s",
-		    command);
-	mark.failed_count += count;
-	if (node_writer_mark(&stream->target->writer, &mark, NULL, &mark_err) !=
-	    STATUS_OK)
-		return error_wrap(err,
-		    "the next start will not know of this failure (%.60s)",
-		    mark_err.text);
-	return err->code;
+	describe_refusal(failed, mark.failed_command, err);
+	if (!target_stream_accepts_loss(stream, failed->failed_count, err))
+		return err->code;
+	mark.failed_count = 0;
+	return node_writer_mark(&stream->target->writer, &mark, NULL, err);
 }
 
 /*
@@ -172,7 +156,7 @@ write_some(struct target_stream *stream, struct error *err)
 {
 	struct command_batch *batch = &stream->batch;
 	uint32_t cut = batch->cut_count - 1;
-	char command[IMPORT_MARK_COMMAND_BYTES];
+	char command[IMPORT_COMMAND_NAME_BYTES];
 	struct transaction result;
 	enum status status = write_part(stream, cut, &result, err);
 
@@ -181,22 +165,19 @@ write_some(struct target_stream *stream, struct error *err)
 	    !result.is_committed &&
 	    cut_before(batch, result.failed_index, &cut))
 		status = write_part(stream, cut, &result, err);
-	if (status == STATUS_OK)
+	if (result.is_committed)
 		command_batch_drop(batch, cut);
 	if (status != STATUS_INVALID || result.failed_count == 0)
 		return status;
+	if (result.is_committed)
+		return review_failures(stream, &result, err);
 	command_batch_name(batch,
 	    result.failed_index == UINT32_MAX ? 0 : result.failed_index,
-	    command, sizeof(command));
+	    command);
 	describe_refusal(&result, command, err);
-	if (result.is_committed)
-		command_batch_drop(batch, cut);
 	if (!target_stream_accepts_loss(stream, result.failed_count, err))
-		return result.is_committed
-		    ? record_failures(stream, result.failed_count, command, err)
-		    : status;
-	if (!result.is_committed)
-		command_batch_drop(batch, 0);
+		return status;
+	command_batch_drop(batch, 0);
 	stream->is_mark_due = true;
 	return STATUS_OK;
 }

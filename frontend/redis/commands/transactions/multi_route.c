@@ -9,6 +9,9 @@ find_need_for_worker(const struct multi_facts *facts)
 		return "among_scripts";
 	if (facts->has_worker_command)
 		return "worker_command";
+	/* A batch cannot record in the mark that a command has failed. */
+	if (facts->is_import)
+		return "import";
 	/* The results of a batch have only the keys that it names. */
 	if (facts->scans_keys)
 		return "scans_keys";

@@ -32,6 +32,7 @@ struct multi_facts {
 	bool stores_cursor; /* a SCAN in a MULTI without writes */
 	bool is_slow_read; /* without writes: a long DBSIZE, or cold data */
 	bool is_among_scripts; /* in its client's pipeline */
+	bool is_import; /* several commands, under CLIENT IMPORT-SOURCE */
 
 	/* From the arguments and the stored values (resp_preflight.h): */
 	bool reply_may_fail;

@@ -24,6 +24,7 @@ static const struct row {
 	"no_valid_write", ROUTE_READ},
     {WRITES(.is_among_scripts = true), "among_scripts", ROUTE_TRANSACTION},
     {WRITES(.has_worker_command = true), "worker_command", ROUTE_TRANSACTION},
+    {WRITES(.is_import = true), "import", ROUTE_TRANSACTION},
     {WRITES(.scans_keys = true), "scans_keys", ROUTE_TRANSACTION},
     {WRITES(.reply_may_fail = true), "reply_may_fail", ROUTE_TRANSACTION},
     {WRITES(.has_bulk_write = true), "bulk_write", ROUTE_TRANSACTION},
