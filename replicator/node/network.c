@@ -587,8 +587,9 @@ network_start(struct replicator *replicator, struct error *err)
 		return err->code;
 	if (is_formed(replicator)) {
 		contacts_recall(replicator);
-		memory_recall(replicator);
 		supersession_recall(replicator);
+		if (!replicator->is_superseded)
+			memory_recall(replicator);
 	}
 	if (after_forming(replicator, err) != STATUS_OK)
 		return err->code;

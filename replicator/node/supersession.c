@@ -6,6 +6,7 @@
  * in its list takes no part any more, also after a restart.
  */
 #include "common/ipc/lease_page.h"
+#include "common/os/time_note.h"
 #include "common/store/store_mark.h"
 #include "replicator/bootstrap/recovery.h"
 #include "replicator/bootstrap/superseded_file.h"
@@ -18,12 +19,26 @@ own_history(const struct replicator *replicator)
 	    bootstrap_replica(replicator->bootstrap)->charter.cluster_id);
 }
 
+/* Release 0.7.0 ignores the list, but takes no part if its disk is marked. */
+static void
+exclude_previous_release(const struct replicator *replicator)
+{
+	struct error err;
+
+	if (!memory_is_marked(replicator) &&
+	    time_note_replace(replicator->options.fs, replicator->directory,
+		LOST_NAME, 1, &err) != STATUS_OK)
+		log_event(
+		    LOG_WARN, "superseded_not_saved", "error=\"%s\"", err.text);
+}
+
 static void
 stop_if_listed(struct replicator *replicator)
 {
 	if (replicator->is_superseded ||
 	    !server_set_has(&replicator->superseded, own_history(replicator)))
 		return;
+	exclude_previous_release(replicator);
 	log_event(LOG_ERROR, "cluster_superseded",
 	    "text=\"" REPLICATOR_SUPERSEDED_TEXT ". This node serves no "
 	    "clients: stop it, keep its data directory for the writes that the "
