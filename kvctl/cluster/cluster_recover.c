@@ -123,31 +123,30 @@ accepts_connections(const char *address)
 
 /*
  * A recovery would stop a cluster that still works, and lose its last writes.
+ * The voters may have changed since this log ended, so any member counts.
  */
 static enum status
-check_voters_are_lost(
+check_members_are_stopped(
     const char *directory, const struct remains *remains, struct error *err)
 {
 	const struct configuration *members = &remains->members;
-	size_t voters = configuration_voter_count(members);
 	struct roster addresses;
-	size_t running = 0;
 
 	if (address_file_read(file_system_real(), directory, &addresses, err) !=
 	    STATUS_OK)
 		return STATUS_OK;
-	for (size_t i = 0; i < members->count; i++)
-		running += members->servers[i].role == SERVER_VOTER &&
-		    accepts_connections(address_list_find(
-			&addresses, members->servers[i].name));
-	if (running <= voters / 2)
-		return STATUS_OK;
-	return error_set(err, STATUS_CONFLICT,
-	    "%zu of the %zu voters accept connections, and a recovery would "
-	    "stop their cluster. To change sites, use kvctl cluster switch "
-	    "on a running member. If they have lost their data, stop them, or "
-	    "add --force",
-	    running, voters);
+	for (size_t i = 0; i < members->count; i++) {
+		const char *name = members->servers[i].name;
+
+		if (accepts_connections(address_list_find(&addresses, name)))
+			return error_set(err, STATUS_CONFLICT,
+			    "%s accepts connections, and a recovery would stop "
+			    "its cluster. Run kvctl cluster status there. If "
+			    "it has a leader, change sites with kvctl cluster "
+			    "switch. Otherwise stop all nodes, or add --force",
+			    name);
+	}
+	return STATUS_OK;
 }
 
 static enum status
@@ -185,7 +184,7 @@ run(const struct kvctl *kvctl, struct remains *remains, struct error *err)
 		status = check_tables(folder, remains, err);
 	if (status == STATUS_OK && is_applied &&
 	    !arguments_has(kvctl->arguments, OPTION_FORCE))
-		status = check_voters_are_lost(directory, remains, err);
+		status = check_members_are_stopped(directory, remains, err);
 	if (status == STATUS_OK && is_applied)
 		status = recover(folder, remains, err);
 	data_folder_close(folder);
