@@ -318,7 +318,8 @@ static void
 advise_on_growth(const json_t *status, struct buffer *out)
 {
 	size_t voters = cluster_count_voters(status).count;
-	bool lacks_voter = voters < 3 || voters % 2 == 0;
+	bool should_promote =
+	    (voters < 3 || voters % 2 == 0) && !field_is(status, "leader", "");
 	const json_t *node;
 	size_t i;
 
@@ -329,7 +330,7 @@ advise_on_growth(const json_t *status, struct buffer *out)
 		    ADVICE("cluster switch NODE..."));
 	json_array_foreach(json_object_get(status, "members"), i, node)
 	{
-		if (lacks_voter && field_is(node, "role", "standby") &&
+		if (should_promote && field_is(node, "role", "standby") &&
 		    cluster_has_caught_up(status, node))
 			buffer_printf(out,
 			    "%s has caught up, but is not a voter: run %s\n",

@@ -671,6 +671,15 @@ replicator_send(struct replicator *replicator, uint64_t to,
 	    kind == ENVELOPE_PUBSUB || kind == ENVELOPE_PIECE);
 }
 
+static bool
+is_voter(const struct replicator *replicator)
+{
+	const struct server *self = network_member(
+	    replicator, bootstrap_replica(replicator->bootstrap)->id);
+
+	return self != NULL && self->role == SERVER_VOTER;
+}
+
 static void
 describe_core(
     const struct replicator *replicator, struct replicator_status *out)
@@ -700,7 +709,8 @@ describe_core(
 	out->lacks_voters = growth_lacks_voters(replicator);
 	out->quorum_index = replicator->quorum_index;
 	server = network_member(replicator, out->leader);
-	if (server != NULL)
+	/* A non-voter starts no election, so its core keeps a lost leader. */
+	if (server != NULL && (out->is_leader_up || is_voter(replicator)))
 		out->leader_name = server->name;
 }
 
