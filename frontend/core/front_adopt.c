@@ -38,6 +38,7 @@ struct adopted {
 	uint64_t refused_count;
 	struct blocked_session *blocked;
 	size_t blocked_count;
+	uint64_t *push_credit; /* of the last session; NULL if it has none */
 };
 
 /* The clients of a late predecessor keep their IDs, so new ones get others. */
@@ -80,6 +81,8 @@ adopt_session(
 	uint64_t order = 0;
 	struct session *session = session_decode(front, coder, &order);
 
+	out->push_credit =
+	    session != NULL ? session_push_credit(session) : NULL;
 	out->count += session != NULL;
 	out->refused_count += session == NULL;
 	if (session == NULL || order == 0)
@@ -108,6 +111,10 @@ adopt_record(struct front *front, enum front_record type,
 		break;
 	case RECORD_SESSION:
 		adopt_session(front, coder, out);
+		break;
+	case RECORD_PUSH_CREDIT:
+		if (out->push_credit != NULL)
+			*out->push_credit = state_number(coder, 0, UINT64_MAX);
 		break;
 	case RECORD_PUBLISHED:
 		messages_publish_backlog(front->messages, coder);

@@ -28,6 +28,7 @@ enum front_record {
 	RECORD_MESSAGING = 3, /* follows them */
 	RECORD_PUBLISHED = 4, /* by the sessions that remained */
 	RECORD_CLOSED = 5, /* the number of sessions that were not passed */
+	RECORD_PUSH_CREDIT = 6, /* of the session before it, if it has any */
 };
 
 /* Encodes or decodes RECORD_WORKER. */

@@ -121,6 +121,19 @@ struct outgoing {
 };
 
 static void
+add_push_credit(struct session *session, struct state_batch *batch)
+{
+	const uint64_t *credit = session_push_credit(session);
+	struct state_coder coder;
+
+	if (credit == NULL || *credit == 0)
+		return;
+	coder = state_begin_record(batch, RECORD_PUSH_CREDIT);
+	(void)state_number(&coder, *credit, UINT64_MAX);
+	state_end_record(&coder);
+}
+
+static void
 add_sessions(struct front *front, struct outgoing *out)
 {
 	struct session *session;
@@ -138,6 +151,7 @@ add_sessions(struct front *front, struct outgoing *out)
 		coder = state_begin_record(&out->batch, RECORD_SESSION);
 		session_encode(session, &coder);
 		state_end_record(&coder);
+		add_push_credit(session, &out->batch);
 		out->sessions =
 		    array_grow(out->sessions, out->count, sizeof(session));
 		out->sessions[out->count++] = session;

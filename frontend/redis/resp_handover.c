@@ -5,8 +5,8 @@
  *                        enlarging_batch
  *   of a single request  parser task deferred is_in_multi is_sent ahead stat
  *                        spent_ns is_replying question cursor_write
- *                        prefix_delete scripts waited will_wait barrier save
- *                        query catalog_commit bridge status
+ *                        prefix_delete waited will_wait barrier save query
+ *                        catalog_commit bridge status
  *   by their modules     feed subscriber waiter blocked_ms tracker
  *                        is_redirect_target owes_all blocked_watch
  * Not passed, of struct resp_session:
@@ -184,6 +184,15 @@ resp_code(struct session *session, struct state_coder *coder)
 	    coder, &resp->client.library_version, CLIENT_NAME_BYTES_MAX);
 	if (coder->is_decoding)
 		resp_listen(resp);
+}
+
+/* The rest of `scripts` is about the requests in progress. */
+uint64_t *
+resp_push_credit(struct session *session)
+{
+	struct resp *resp = session->protocol_state;
+
+	return &resp->scripts.taken_bytes;
 }
 
 void

@@ -791,6 +791,7 @@ static const struct queued_read_protocol queued_reads = {
 		.is_in_transaction = resp_stop_is_in_transaction,             \
 		.is_watching = resp_stop_is_watching,                         \
 		.progress = resp_progress, .code = resp_code,                 \
+		.push_credit = resp_push_credit,                              \
 		.queued_reads = &queued_reads,                                \
 	}
 

@@ -207,6 +207,9 @@ struct session_protocol {
 	/* Encodes the protocol's state, or decodes it into a new session. */
 	void (*code)(struct session *session, struct state_coder *coder);
 
+	/* Returns the client's `taken_bytes` (drain_credit.h). May be NULL. */
+	uint64_t *(*push_credit)(struct session *session);
+
 	/* The client has read all events: see session_push(). */
 	void (*on_room)(struct session *session);
 

@@ -77,6 +77,16 @@ session_encode(struct session *session, struct state_coder *coder)
 		stream_code_read_ahead(session->stream, coder);
 }
 
+uint64_t *
+session_push_credit(struct session *session)
+{
+	const struct session_protocol *protocol = session->protocol;
+
+	return protocol != NULL && protocol->push_credit != NULL
+	    ? protocol->push_credit(session)
+	    : NULL;
+}
+
 void
 session_close_passed(struct session *session)
 {

@@ -18,6 +18,9 @@ struct state_coder;
 /* The session must be settled. */
 void session_encode(struct session *session, struct state_coder *coder);
 
+/* Returns the protocol's push_credit(), or NULL if it has none. */
+uint64_t *session_push_credit(struct session *session);
+
 /* Call once its batch is sent. The client notices nothing. */
 void session_close_passed(struct session *session);
 
