@@ -381,6 +381,7 @@ supervisor_close(struct supervisor *supervisor)
 	reexec_leave_answer(supervisor);
 	release_change_confirm_target(supervisor);
 	handover_leave_feed(supervisor);
+	handover_leave_pops(supervisor);
 	handover_leave_file_copies(supervisor);
 	file_copies_deinit(&supervisor->file_copies);
 	if (supervisor->runtime != NULL &&

@@ -10,6 +10,7 @@
 
 #include "common/engine/feed/feed_format.h"
 #include "common/store/store_layout.h"
+#include "common/worker/pop_file.h"
 #include "supervisor/node/node.h"
 #include "supervisor/node/reexec.h"
 #include "supervisor/resources/runtime_directory.h"
@@ -109,6 +110,38 @@ restore_feed(const struct supervisor *supervisor)
 }
 
 void
+handover_leave_pops(struct supervisor *supervisor)
+{
+	char path[PATH_BYTES_MAX];
+	int fd;
+
+	if (!reexec_passes_connections(supervisor->reexec))
+		return;
+	path_join(
+	    path, runtime_directory_path(supervisor->runtime), POP_FILE_NAME);
+	fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return;
+	reexec_leave(supervisor->reexec, POP_FILE_NAME, fd);
+	close(fd);
+}
+
+static void
+restore_pops(const struct supervisor *supervisor)
+{
+	int fd = reexec_take(supervisor->reexec, POP_FILE_NAME);
+	char path[PATH_BYTES_MAX];
+
+	if (fd < 0)
+		return;
+	path_join(
+	    path, runtime_directory_path(supervisor->runtime), POP_FILE_NAME);
+	if (!copy_file(fd, path))
+		(void)unlink(path);
+	close(fd);
+}
+
+void
 handover_leave_file_copies(struct supervisor *supervisor)
 {
 	struct reexec *reexec = supervisor->reexec;
@@ -150,5 +183,6 @@ handover_take_left(struct supervisor *supervisor)
 		end->is_open = end->socket >= 0 && end->file >= 0;
 	}
 	restore_feed(supervisor);
+	restore_pops(supervisor);
 	restore_file_copies(supervisor);
 }

@@ -1,6 +1,7 @@
 /*
  * exec_handover - keeps the workers' handover channels (handover.h), the change
- * feed and the copies of named files across the exec of a new server program.
+ * feed, the ledger of pops and the copies of named files across the exec of a
+ * new server program.
  */
 #ifndef SUPERVISOR_NODE_EXEC_HANDOVER_H
 #define SUPERVISOR_NODE_EXEC_HANDOVER_H
@@ -17,6 +18,9 @@ handover_to_next_program(struct supervisor *supervisor, struct child *process);
  * cursors of watchers, subscribers and tracking clients refer to it.
  */
 void handover_leave_feed(struct supervisor *supervisor);
+
+/* The same for the ledger of pops, without which a full store loses jobs. */
+void handover_leave_pops(struct supervisor *supervisor);
 
 /* The same for plan/file_copies.h. */
 void handover_leave_file_copies(struct supervisor *supervisor);

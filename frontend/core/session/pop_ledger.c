@@ -9,6 +9,7 @@
 #include "common/os/file.h"
 #include "common/os/path.h"
 #include "common/os/shared_file.h"
+#include "common/worker/pop_file.h"
 
 /* A pop is its size, followed by this many bits for its database. */
 #define DATABASE_BITS 8
@@ -27,7 +28,7 @@ pop_ledger_open(const char *runtime_directory)
 	struct shared_file file;
 	struct error ignored;
 
-	path_join(path, runtime_directory, "pops.2");
+	path_join(path, runtime_directory, POP_FILE_NAME);
 	if (shared_file_map(path, sizeof(struct pop_ledger), SHARED_FILE_WRITE,
 		&file, &ignored) == STATUS_OK)
 		return file.bytes;
