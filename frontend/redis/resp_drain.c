@@ -16,8 +16,9 @@ static bool
 may_earn_credit(const struct resp *resp, const struct request *request)
 {
 	return drain_credit_is_possible(
-	    batch_builder_since(request->batch, &request->begun),
-	    resp->scripts.taken_bytes);
+		   batch_builder_since(request->batch, &request->begun),
+		   resp->scripts.taken_bytes) ||
+	    drain_credit_is_return(resp->call.arguments, resp->call.count);
 }
 
 bool

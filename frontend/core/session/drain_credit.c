@@ -1,10 +1,16 @@
 #include "frontend/core/session/drain_credit.h"
 
+#include <string.h>
+
 #include "common/base/arithmetic.h"
+#include "common/base/check.h"
+#include "common/base/word.h"
+#include "common/codec/append.h"
 #include "common/engine/command/growth.h"
 #include "common/os/clock.h"
 #include "common/engine/types/elements.h"
 #include "common/engine/types/group_change.h"
+#include "common/protocols/workers/script_message.h"
 #include "frontend/core/session/pop_ledger.h"
 #include "frontend/core/store/queue_probe.h"
 
@@ -16,6 +22,9 @@
 #define JOB_GROWTH_BYTES 128u
 
 #define RECORD_BYTES_MAX 4096u
+
+/* A push is judged by its name, its key and its first element. */
+#define PUSH_WORDS 3u
 
 static bool
 is_mutation_of(const struct command *command, enum value_type type)
@@ -79,6 +88,47 @@ drain_credit_covers(const struct drain_write *write)
 	return credit > 0 && change->grown_bytes <= credit;
 }
 
+static bool
+contains(struct slice job, const char *text)
+{
+	return memmem(job.data, job.size, text, strlen(text)) != NULL;
+}
+
+/*
+ * The producers of Sidekiq push on the left, and those of Celery count 0
+ * retries. JSON escapes the quotes in a string, so only names of members match.
+ */
+bool
+drain_credit_is_return(const struct slice *words, uint32_t count)
+{
+	if (count < PUSH_WORDS)
+		return false;
+	if (slice_is_word(words[0], "rpush"))
+		return contains(words[2], "\"jid\":") &&
+		    contains(words[2], "\"enqueued_at\":");
+	return slice_is_word(words[0], "lpush") &&
+	    contains(words[2], "\"delivery_tag\": ") &&
+	    contains(words[2], "\"retries\": ") &&
+	    !contains(words[2], "\"retries\": 0");
+}
+
+/* A job can run for longer than the ledger keeps its pop, so none is needed. */
+static bool
+is_return(struct slice bytes)
+{
+	struct script_request request;
+	struct slice words[PUSH_WORDS];
+	uint32_t count;
+
+	CHECK(script_request_next(&bytes, &request));
+	if (!request.is_command || !u32_take(&request.text, &count))
+		return false;
+	for (uint32_t i = 0; i < PUSH_WORDS; i++)
+		if (!sized_take(&request.text, &words[i]))
+			return false;
+	return drain_credit_is_return(words, count);
+}
+
 /* Returns the least size of a job that can have grown to `bytes`. */
 static uint64_t
 least_job_bytes(uint64_t bytes)
@@ -116,6 +166,8 @@ pay_for_shape(
 
 	switch (change->shape) {
 	case SHAPE_PUSH:
+		if (is_return(write->request))
+			return true;
 		if (least_job_bytes(change->grown_bytes) > *write->taken_bytes)
 			return false;
 		*write->taken_bytes = 0;

@@ -8,6 +8,7 @@
  *   push    Sidekiq takes a due job in a script, and then pushes it.
  *   claim   Celery pops a job, and then stores it as unacknowledged.
  *   retry   Sidekiq pops a job, and stores it in a sorted set if it fails.
+ *   return  Sidekiq pushes an unfinished job back, and Celery a failed one.
  *   record  RQ and Celery do not start or continue without small writes.
  *
  * The caller bounds what these writes add together: by the allowance of a
@@ -41,13 +42,16 @@ struct drain_write {
 bool
 drain_credit_is_possible(struct batch_cursor commands, uint64_t taken_bytes);
 
+/* Returns true if a command is a return. `words` begin with its name. */
+bool drain_credit_is_return(const struct slice *words, uint32_t count);
+
 /* Returns true if the write's own removals cover what it adds. */
 bool drain_credit_covers(const struct drain_write *write);
 
 /*
- * Pays for a push, a claim, a retry or a record. Returns false if the write is
- * none of them, or no credit is left. `stores_all`: overwriting costs space
- * too.
+ * Pays for a push, a claim, a retry, a return or a record. Returns false if the
+ * write is none of them, or no credit is left. `stores_all`: overwriting costs
+ * space too.
  */
 bool drain_credit_pay(struct pop_ledger *ledger,
     const struct drain_write *write, bool stores_all);
