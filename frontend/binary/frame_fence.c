@@ -150,8 +150,7 @@ add_change(const struct frame_call *call, const struct fence *fence)
 		fence_encode(fence, &value);
 	command.value = buffer_slice(&value);
 	command.op = command.value.size > 0 ? COMMAND_PUT : COMMAND_DELETE;
-	command.flags =
-	    command.sequence != 0 ? COMMAND_IF_SEQUENCE : COMMAND_IF_ABSENT;
+	command.flags = command_if_unchanged(command.sequence);
 	fence_written_key(fence, &key);
 	has_room = batch_builder_add(call->batch, &command) &&
 	    (!forgets_writes(fences, fence, call->request->delta) ||

@@ -372,7 +372,7 @@ range_overlaps(
     const struct frame_request *range, struct slice first, struct slice end)
 {
 	return slice_compare(range->start, end) < 0 &&
-	    (range->end.size == 0 || slice_compare(first, range->end) < 0);
+	    key_is_before_end(first, range->end);
 }
 
 static bool

@@ -719,22 +719,16 @@ usage_put_system(struct usage *usage, struct slice stored_key)
 		usage->must_load_limits = true;
 }
 
-/* An empty end means unbounded. */
-static bool
-is_before_end(struct slice key, struct slice end)
-{
-	return end.size == 0 || slice_compare(key, end) < 0;
-}
-
 static void
 delete_from(struct size_tracker *tracker, const struct key_range *database,
     const struct range_tombstone *range)
 {
-	if (!is_before_end(database->start, range->end) ||
-	    !is_before_end(range->start, database->end))
+	if (!key_is_before_end(database->start, range->end) ||
+	    !key_is_before_end(range->start, database->end))
 		return;
 	if (slice_compare(range->start, database->start) <= 0 &&
-	    (range->end.size == 0 || !is_before_end(range->end, database->end)))
+	    (range->end.size == 0 ||
+		!key_is_before_end(range->end, database->end)))
 		size_tracker_clear(tracker);
 	else
 		size_tracker_mark_stale(tracker);

@@ -248,7 +248,7 @@ print(struct bench *bench)
 }
 
 static void
-run(struct bench *bench, enum compression compression)
+run(struct bench *bench, enum compression compression, const char *name)
 {
 	struct block_cache *cache = block_cache_create(512u << 20);
 	size_t bytes =
@@ -279,9 +279,8 @@ run(struct bench *bench, enum compression compression)
 		table_pin_release(&bench->pin);
 		table_reader_close(bench->reader);
 	}
-	printf("%s, %" PRIu64 " keys of 16 bytes, values of %zu\n",
-	    compression_name(compression), bench->key_count,
-	    bench->value_bytes);
+	printf("%s, %" PRIu64 " keys of 16 bytes, values of %zu\n", name,
+	    bench->key_count, bench->value_bytes);
 	print(bench);
 	block_cache_close(cache);
 }
@@ -301,9 +300,9 @@ main(int argc, char **argv)
 		bench->value_bytes_pool[i] =
 		    i / 8 % 2 == 0 ? (uint8_t)rng_next(&bench->rng) : 'x';
 	bus_guard_install();
-	run(bench, COMPRESSION_NONE);
-	run(bench, COMPRESSION_LZ4);
-	run(bench, COMPRESSION_ZSTD);
+	run(bench, COMPRESSION_NONE, "none");
+	run(bench, COMPRESSION_LZ4, "lz4");
+	run(bench, COMPRESSION_ZSTD, "zstd");
 	(void)unlink(bench->path);
 	mem_free(bench->value_bytes_pool);
 	mem_free(bench);

@@ -102,7 +102,7 @@ iterate(const struct memtable_reader *reader,
 		CHECK(iterator_next(it, &err) == STATUS_OK);
 	}
 	CHECK(!it->valid);
-	CHECK(iterator_seek_before(it, SLICE_EMPTY, &err) == STATUS_OK);
+	CHECK(iterator_seek_way(it, SLICE_EMPTY, true, &err) == STATUS_OK);
 	for (size_t i = seen.count; i-- > 0;) {
 		CHECK(it->valid);
 		CHECK(entry_program_same(&it->entry, &seen.entries[i]));

@@ -51,7 +51,7 @@ iterate(struct table_reader *reader, const struct entry_program *entries,
 		CHECK(iterator_next(it, &err) == STATUS_OK);
 	}
 	CHECK(!it->valid);
-	CHECK(iterator_seek_before(it, key, &err) == STATUS_OK);
+	CHECK(iterator_seek_way(it, key, true, &err) == STATUS_OK);
 	for (size_t i = key.size == 0 ? entries->count : from; i-- > 0;) {
 		CHECK(it->valid);
 		CHECK(entry_program_same(&it->entry, &entries->entries[i]));

@@ -86,12 +86,6 @@ routes_note_change(const struct routes *routes, const struct change *change)
 	return is_found;
 }
 
-static bool
-is_before(struct slice key, struct slice end)
-{
-	return end.size == 0 || slice_compare(key, end) < 0;
-}
-
 bool
 range_narrow(struct key_range *range, unsigned database,
     const struct key_spaces *spaces, const struct key_range *stored)
@@ -100,12 +94,12 @@ range_narrow(struct key_range *range, unsigned database,
 	struct key_range own;
 	bool overlaps =
 	    key_space_range(spaces, database, range, &memory, &own) &&
-	    is_before(own.start, stored->end) &&
-	    is_before(stored->start, own.end);
+	    key_ranges_overlap(&own, stored);
 
 	if (overlaps && slice_compare(stored->start, own.start) > 0)
 		range->start = key_space_strip(spaces, database, stored->start);
-	if (overlaps && stored->end.size > 0 && is_before(stored->end, own.end))
+	if (overlaps && stored->end.size > 0 &&
+	    key_is_before_end(stored->end, own.end))
 		range->end = key_space_strip(spaces, database, stored->end);
 	arena_deinit(&memory);
 	return overlaps;

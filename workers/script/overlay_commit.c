@@ -120,8 +120,7 @@ check_of(const struct overlay_key *key)
 	    .key = key->name};
 
 	if (key->is_checked) {
-		command.flags = key->sequence == 0 ? COMMAND_IF_ABSENT
-						   : COMMAND_IF_SEQUENCE;
+		command.flags = command_if_unchanged(key->sequence);
 		command.sequence = key->sequence;
 	} else if (key->may_expire) {
 		command.flags = COMMAND_IF_PRESENT;

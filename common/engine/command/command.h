@@ -250,6 +250,16 @@ command_edits_bytes(const struct command *command)
 	return command->op == COMMAND_OVERWRITE || command->op == COMMAND_BITS;
 }
 
+/*
+ * Returns the condition that a key is unchanged since a read that found
+ * `sequence`, which is 0 for an absent key.
+ */
+static inline enum command_flag
+command_if_unchanged(uint64_t sequence)
+{
+	return sequence == 0 ? COMMAND_IF_ABSENT : COMMAND_IF_SEQUENCE;
+}
+
 /* The bytes that the command takes in a batch. */
 size_t command_size(const struct command *command);
 

@@ -26,12 +26,6 @@ fence_encode(const struct fence *fence, struct buffer *out)
 }
 
 static bool
-is_before_end(struct slice key, struct slice end)
-{
-	return end.size == 0 || slice_compare(key, end) < 0;
-}
-
-static bool
 take_key(struct slice *bytes, struct slice *out)
 {
 	return sized_take(bytes, out) && out->size <= KEY_BYTES_MAX;
@@ -78,19 +72,12 @@ has_database(const struct fence *fence, unsigned database)
 	    database <= fence->last_database;
 }
 
-static bool
-ranges_overlap(const struct key_range *range, const struct key_range *other)
-{
-	return is_before_end(range->start, other->end) &&
-	    is_before_end(other->start, range->end);
-}
-
 bool
 fence_overlaps(const struct fence *fence, const struct fence *other)
 {
 	return fence->first_database <= other->last_database &&
 	    other->first_database <= fence->last_database &&
-	    ranges_overlap(&fence->keys, &other->keys);
+	    key_ranges_overlap(&fence->keys, &other->keys);
 }
 
 bool
@@ -98,7 +85,7 @@ fence_has_key(const struct fence *fence, unsigned database, struct slice key)
 {
 	return has_database(fence, database) &&
 	    slice_compare(key, fence->keys.start) >= 0 &&
-	    is_before_end(key, fence->keys.end);
+	    key_is_before_end(key, fence->keys.end);
 }
 
 /* A full resync of a whole database also replaces its search indexes. */
@@ -130,7 +117,7 @@ fence_covers(const struct fence *fence, const struct command *command)
 		return fence_has_key(fence, command->database, command->key);
 	return written.extent == WRITTEN_ALL ||
 	    (has_database(fence, command->database) &&
-		ranges_overlap(&fence->keys, &written.keys));
+		key_ranges_overlap(&fence->keys, &written.keys));
 }
 
 const char *

@@ -101,6 +101,20 @@ struct key_range {
 	struct slice end;
 };
 
+/* Returns true if the key precedes `end`, which is empty for no bound. */
+static inline bool
+key_is_before_end(struct slice key, struct slice end)
+{
+	return end.size == 0 || slice_compare(key, end) < 0;
+}
+
+static inline bool
+key_ranges_overlap(const struct key_range *a, const struct key_range *b)
+{
+	return key_is_before_end(a->start, b->end) &&
+	    key_is_before_end(b->start, a->end);
+}
+
 /*
  * Computes the stored bounds of a range in a database. Returns false if the
  * space does not exist, so that the range is empty. Overlong bounds are

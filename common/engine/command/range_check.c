@@ -102,10 +102,10 @@ range_list_add_all(struct buffer *list)
 static bool
 is_written_in(const struct written_keys *written, const struct key_range *range)
 {
-	return compare_with_end(written->keys.start, range->end) < 0 &&
+	return key_is_before_end(written->keys.start, range->end) &&
 	    (written->extent == WRITTEN_KEY
 		    ? slice_compare(written->keys.start, range->start) >= 0
-		    : compare_with_end(range->start, written->keys.end) < 0);
+		    : key_is_before_end(range->start, written->keys.end));
 }
 
 bool

@@ -23,8 +23,6 @@
 #include "common/base/status.h"
 #include "common/engine/feed/change.h"
 
-#define FEED_HISTORY_BYTES 16
-
 struct feed;
 struct feed_reader;
 

@@ -120,9 +120,6 @@ struct ordered_change {
 	struct slice elements; /* encoded */
 };
 
-/* The greatest size of a mutation without its elements. */
-#define ORDERED_HEAD_BYTES_MAX 22u
-
 /* Appends the header. ordered_add() then appends each element. */
 void
 ordered_begin(struct buffer *mutation, const struct ordered_change *change);

@@ -552,8 +552,7 @@ send(struct expiries *expiries, enum command_op op)
 {
 	uint8_t value[EXPIRY_CURSOR_BYTES];
 	const struct command place = {.op = op,
-	    .flags = expiries->stored.entry_sequence == 0 ? COMMAND_IF_ABSENT
-							  : COMMAND_IF_SEQUENCE,
+	    .flags = command_if_unchanged(expiries->stored.entry_sequence),
 	    .sequence = expiries->stored.entry_sequence,
 	    .database = SYSTEM_DATABASE,
 	    .key = slice_of_string(EXPIRY_CURSOR_KEY),

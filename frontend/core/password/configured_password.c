@@ -211,8 +211,7 @@ write_user(struct configured_password *configured,
 	struct command commands[] = {
 	    {.op = COMMAND_PUT,
 		.database = SYSTEM_DATABASE,
-		.flags = stored->sequence == 0 ? COMMAND_IF_ABSENT
-					       : COMMAND_IF_SEQUENCE,
+		.flags = command_if_unchanged(stored->sequence),
 		.sequence = stored->sequence,
 		.key = user_key(slice_of_string(stored->name), memory)},
 	    {.op = COMMAND_PUT,

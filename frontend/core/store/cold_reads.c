@@ -90,10 +90,7 @@ cold_reads_let_wait(struct cold_reads *cold, bool may_wait)
 void
 cold_reads_share(struct cold_reads *cold, struct view_reader *pinned)
 {
-	struct table_misses *misses = view_reader_defer(cold->keys.view, NULL);
-
-	(void)view_reader_defer(cold->keys.view, misses);
-	(void)view_reader_defer(pinned, misses);
+	(void)view_reader_defer(pinned, view_reader_misses(cold->keys.view));
 }
 
 static void

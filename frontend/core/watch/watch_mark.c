@@ -65,8 +65,7 @@ static struct command
 conditional_command(enum command_op op, const struct watch_mark *mark)
 {
 	return (struct command){.op = op,
-	    .flags =
-		mark->sequence == 0 ? COMMAND_IF_ABSENT : COMMAND_IF_SEQUENCE,
+	    .flags = command_if_unchanged(mark->sequence),
 	    .sequence = mark->sequence,
 	    .database = SYSTEM_DATABASE,
 	    .key = slice_of_string(WATCHED_KEY)};

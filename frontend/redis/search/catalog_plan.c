@@ -150,8 +150,7 @@ add_command(struct catalog_plan *plan, enum command_op op,
 	plan->commands = array_grow(
 	    plan->commands, plan->command_count, sizeof(*plan->commands));
 	plan->commands[plan->command_count++] = (struct command){.op = op,
-	    .flags =
-		entry->sequence != 0 ? COMMAND_IF_SEQUENCE : COMMAND_IF_ABSENT,
+	    .flags = command_if_unchanged(entry->sequence),
 	    .database = SYSTEM_DATABASE,
 	    .key = arena_dup(&plan->catalog.memory, entry->key),
 	    .value = op == COMMAND_PUT ? entry->value : SLICE_EMPTY,

@@ -47,7 +47,10 @@ struct iterator {
 	struct entry entry;
 };
 
-/* One of the two seeks below. */
+/*
+ * Like iterator_seek(), unless `is_reverse`. It then goes to the last entry
+ * with a key < `key` (empty: no bound), and next and take go backwards.
+ */
 static inline enum status MUST_CHECK
 iterator_seek_way(
     struct iterator *it, struct slice key, bool is_reverse, struct error *err)
@@ -61,16 +64,6 @@ static inline enum status MUST_CHECK
 iterator_seek(struct iterator *it, struct slice key, struct error *err)
 {
 	return iterator_seek_way(it, key, false, err);
-}
-
-/*
- * Goes to the last entry with a key < `bound`; an empty bound is none. From
- * there next and take go backwards.
- */
-static inline enum status MUST_CHECK
-iterator_seek_before(struct iterator *it, struct slice bound, struct error *err)
-{
-	return iterator_seek_way(it, bound, true, err);
 }
 
 /*

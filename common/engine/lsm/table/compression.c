@@ -22,13 +22,6 @@ static const char *const names[COMPRESSION_COUNT] = {
     [COMPRESSION_ZSTD] = "zstd",
 };
 
-const char *
-compression_name(enum compression compression)
-{
-	CHECK((unsigned)compression < COMPRESSION_COUNT);
-	return names[compression];
-}
-
 bool
 compression_find(const char *name, enum compression *out)
 {

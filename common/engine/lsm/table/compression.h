@@ -20,10 +20,7 @@ enum compression {
 
 #define COMPRESSION_COUNT 3
 
-/* "none", "lz4", "zstd". */
-const char *compression_name(enum compression compression);
-
-/* Finds a compression by its name; false if there is none. */
+/* Finds "none", "lz4" or "zstd". Returns false for any other name. */
 bool compression_find(const char *name, enum compression *out);
 
 /* The library's working memory, kept from block to block. */

@@ -107,11 +107,8 @@ touch_block(struct table_reader *reader, const struct stored_block *block,
 	if (LIKELY(table_section_is_touched(blocks, offset) &&
 		table_section_is_touched(blocks, offset + size - 1)))
 		return STATUS_OK;
-	if (pin->misses != NULL &&
-	    table_reader_expect(reader, pin, offset, size, err) != STATUS_OK)
-		return err->code;
-	table_section_touch(blocks, offset, size);
-	return STATUS_OK;
+	return table_reader_expect_section(
+	    reader, pin, TABLE_SECTION_BLOCKS, offset, size, false, err);
 }
 
 enum status

@@ -49,12 +49,6 @@ find_memtables(struct changes *changes)
 	return true;
 }
 
-static bool
-precedes_end(struct slice key, struct slice end)
-{
-	return end.size == 0 || slice_compare(key, end) < 0;
-}
-
 static enum status
 check_range_deletions(const struct changes *changes, struct error *err)
 {
@@ -69,8 +63,8 @@ check_range_deletions(const struct changes *changes, struct error *err)
 		const struct range_tombstone *range = &deleted.ranges[i];
 
 		if (range->sequence > changes->since &&
-		    precedes_end(range->start, changes->range->end) &&
-		    precedes_end(changes->range->start, range->end))
+		    key_is_before_end(range->start, changes->range->end) &&
+		    key_is_before_end(changes->range->start, range->end))
 			status = error_set(
 			    err, STATUS_NOT_FOUND, "a range was deleted");
 	}
@@ -88,7 +82,7 @@ visit_if_newest(void *context, const struct entry *entry, struct error *err)
 	struct entry newer;
 
 	if (slice_compare(entry->key, changes->range->start) < 0 ||
-	    !precedes_end(entry->key, changes->range->end))
+	    !key_is_before_end(entry->key, changes->range->end))
 		return STATUS_OK;
 	query.hash = hash64(entry->key);
 	for (size_t i = 0; i < changes->current && found == LOOKUP_ABSENT; i++)

@@ -400,8 +400,7 @@ resp_run_acl_setuser(struct resp_call *call)
 		user_encode(user, &value);
 		command.key = user_key(name, memory);
 		command.value = buffer_slice(&value);
-		command.flags = command.sequence == 0 ? COMMAND_IF_ABSENT
-						      : COMMAND_IF_SEQUENCE;
+		command.flags = command_if_unchanged(command.sequence);
 		call->form = PENDING_UNCHANGED;
 		answer = resp_queue(call, &command, 1);
 	}

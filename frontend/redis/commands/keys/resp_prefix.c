@@ -159,8 +159,7 @@ narrow_range(struct tcp_range *range, struct slice start, struct slice end)
 {
 	if (slice_compare(start, range->start) > 0)
 		range->start = start;
-	if (end.size > 0 &&
-	    (range->end.size == 0 || slice_compare(end, range->end) < 0))
+	if (end.size > 0 && key_is_before_end(end, range->end))
 		range->end = end;
 }
 

@@ -433,8 +433,7 @@ resp_watches_check(const struct resp_watches *watches,
 	while (*has_room && take(&rest, &watch)) {
 		struct command check = {.op = COMMAND_CHECK,
 		    .database = watch.database,
-		    .flags = watch.sequence == 0 ? COMMAND_IF_ABSENT
-						 : COMMAND_IF_SEQUENCE,
+		    .flags = command_if_unchanged(watch.sequence),
 		    .key = watch.key,
 		    .sequence = watch.sequence};
 

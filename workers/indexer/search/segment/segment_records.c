@@ -145,19 +145,13 @@ struct record_scan {
 };
 
 static bool
-is_before_end(const struct key_range *range, struct slice key)
-{
-	return range->end.size == 0 || slice_compare(key, range->end) < 0;
-}
-
-static bool
 visit_entry(void *context, struct slice suffix, struct slice list)
 {
 	struct record_scan *scan = context;
 	struct segment_record record;
 	struct slice tail;
 
-	if (!is_before_end(scan->range, suffix))
+	if (!key_is_before_end(suffix, scan->range->end))
 		return false;
 	while (take_record(scan->segment, &list, &tail, &record)) {
 		struct slice key = suffix;
@@ -167,7 +161,7 @@ visit_entry(void *context, struct slice suffix, struct slice list)
 			buffer_append_slice(&scan->long_key, tail);
 			key = buffer_slice(&scan->long_key);
 			if (slice_compare(key, scan->range->start) < 0 ||
-			    !is_before_end(scan->range, key))
+			    !key_is_before_end(key, scan->range->end))
 				continue;
 		}
 		scan->visit(scan->context, key, &record);
@@ -183,7 +177,7 @@ segment_scan_records(struct segment *segment, const struct key_range *range,
 	struct entry_name first = name_of(range->start);
 
 	if (is_after_all(segment, range->start) ||
-	    !is_before_end(range, buffer_slice(&segment->first_key)))
+	    !key_is_before_end(buffer_slice(&segment->first_key), range->end))
 		return;
 	segment_scan(segment, &first, visit_entry, &scan, err);
 	buffer_deinit(&scan.long_key);

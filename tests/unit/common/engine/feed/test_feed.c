@@ -240,7 +240,7 @@ static void
 sequences_that_come_again_are_another_history(void)
 {
 	struct stage stage = open_stage();
-	uint8_t history[FEED_HISTORY_BYTES];
+	uint8_t history[FEED_ID_BYTES];
 
 	memcpy(history, feed_history(stage.feed), sizeof(history));
 	publish(&stage, 101);

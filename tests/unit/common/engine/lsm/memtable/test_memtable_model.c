@@ -207,7 +207,7 @@ compare_iteration(struct model *model, uint64_t sequence_max,
 		ASSERT_OK(iterator_next(it, &err), &err);
 		index++;
 	}
-	ASSERT_OK(iterator_seek_before(it, SLICE_EMPTY, &err), &err);
+	ASSERT_OK(iterator_seek_way(it, SLICE_EMPTY, true, &err), &err);
 	compare_backwards(model, it, newest, model->key_count, SIZE_MAX);
 	for (int i = 0; i < 20; i++) {
 		struct slice sought = random_key(model);
@@ -215,7 +215,7 @@ compare_iteration(struct model *model, uint64_t sequence_max,
 		for (index = 0; index < model->key_count &&
 		     slice_compare(model->keys[index], sought) < 0;)
 			index++;
-		ASSERT_OK(iterator_seek_before(it, sought, &err), &err);
+		ASSERT_OK(iterator_seek_way(it, sought, true, &err), &err);
 		compare_backwards(model, it, newest, index, 10);
 		ASSERT_OK(iterator_seek(it, sought, &err), &err);
 		for (int steps = 0; steps < 10; steps++) {

@@ -266,7 +266,7 @@ random_children_merge_as_the_sorted_array(void)
 
 		ASSERT_OK(iterator_seek(it, SLICE_EMPTY, &err), &err);
 		assert_yields_from(data, it, 0);
-		ASSERT_OK(iterator_seek_before(it, SLICE_EMPTY, &err), &err);
+		ASSERT_OK(iterator_seek_way(it, SLICE_EMPTY, true, &err), &err);
 		assert_yields_from(data, it, data->key_count - 1);
 		for (int i = 0; i < 8; i++) {
 			bool is_reverse = rng_below(&rng, 2) == 0;

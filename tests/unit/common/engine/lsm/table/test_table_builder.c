@@ -334,13 +334,9 @@ golden_tables_are_read(void)
 	struct sample sample;
 
 	sample_init_small(&sample);
-	for (unsigned kind = 0; kind < COMPRESSION_COUNT; kind++) {
-		char path[64];
-
-		snprintf(path, sizeof(path), GOLDEN "table-%s.sst",
-		    compression_name((enum compression)kind));
-		check_read(&sample, path);
-	}
+	check_read(&sample, GOLDEN "table-none.sst");
+	check_read(&sample, GOLDEN "table-lz4.sst");
+	check_read(&sample, GOLDEN "table-zstd.sst");
 	sample_deinit(&sample);
 	sample_init_typed(&sample);
 	check_read(&sample, GOLDEN "table-types.sst");

@@ -144,7 +144,7 @@ check_walk_back(struct iterator *it, const struct sample *sample,
 	size_t count;
 	struct error err;
 
-	ASSERT_OK(iterator_seek_before(it, bound, &err), &err);
+	ASSERT_OK(iterator_seek_way(it, bound, true, &err), &err);
 	CU_ASSERT_EQUAL_FATAL(it->valid, place > 0);
 	if (place == 0)
 		return;

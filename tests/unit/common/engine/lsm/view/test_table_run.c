@@ -212,9 +212,9 @@ check_shadowed_run_back(struct shadowed_run *shadowed, unsigned to)
 	struct error err;
 	char text[8];
 
-	ASSERT_OK(
-	    iterator_seek_before(it,
-		to == RUN_KEYS ? SLICE_EMPTY : numbered_key(to, text), &err),
+	ASSERT_OK(iterator_seek_way(it,
+		      to == RUN_KEYS ? SLICE_EMPTY : numbered_key(to, text),
+		      true, &err),
 	    &err);
 	for (unsigned i = to; i-- > 0;) {
 		struct slice key = numbered_key(i, text);
