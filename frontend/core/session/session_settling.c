@@ -45,7 +45,10 @@ is_in_request(const struct session *session)
 bool
 session_is_frozen(const struct session *session)
 {
-	/* It is told of its stream's end only later in this loop iteration. */
+	/*
+	 * The successor now owns the connection, but the session is not closed
+	 * until later in this loop iteration.
+	 */
 	if (session->is_passed)
 		return true;
 	return session->front->passing >= FRONT_PREPARES_FIRST_BATCH &&

@@ -33,7 +33,8 @@ struct fixture {
 	unsigned rooms;
 	bool has_timed_out;
 	bool is_fenced;
-	size_t preludes_needed; /* until the sink has applied so many groups */
+	/* Writes get a prelude until the sink has applied this many groups. */
+	size_t preludes_needed;
 	char reason[ERROR_TEXT_BYTES_MAX];
 };
 
