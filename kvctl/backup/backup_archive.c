@@ -262,6 +262,8 @@ print_log(struct log_run *run, const char *archive, struct error *err)
 	err->code = STATUS_OK;
 	for (size_t i = 0; i < list.count && err->code == STATUS_OK; i++)
 		err->code = print_timeline(run, &list.timelines[i], err);
+	if (err->code == STATUS_OK)
+		*err = list.problem;
 	archive_list_deinit(&list);
 	return err->code;
 }

@@ -1,6 +1,9 @@
 #include "storaged/archive/archive_list.h"
 
+#include <errno.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/base/arithmetic.h"
 #include "common/base/mem.h"
@@ -8,6 +11,7 @@
 #include "common/engine/command/bundle.h"
 #include "common/engine/journal/journal_format.h"
 #include "common/os/archive_state.h"
+#include "common/os/small_file.h"
 #include "common/os/time_note.h"
 #include "common/os/file_tree.h"
 #include "common/store/store_files.h"
@@ -19,6 +23,7 @@
 #define DUE_SLACK_MS 2000
 /* A deposed leader stamps entries for at most this long after its successor. */
 #define LEADER_OVERLAP_MS 60000
+#define NOTE_BYTES_MAX 4096
 
 /* How certain it is that a timeline continues a backup. */
 enum match {
@@ -27,12 +32,19 @@ enum match {
 	MATCH_CERTAIN,
 };
 
+static bool
+is_missing(const char *path)
+{
+	return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
 enum status
 archive_origin_read(
     const char *timeline, struct archive_origin *out, struct error *err)
 {
 	struct journal_segment_header header;
 	struct number_list segments;
+	bool has_segment = false;
 	bool found = false;
 
 	if (store_files_read(timeline, STORE_SEGMENT, &segments, err) !=
@@ -44,31 +56,67 @@ archive_origin_read(
 		store_file_path(
 		    path, timeline, STORE_SEGMENT, segments.numbers[i]);
 		found = data_folder_read_segment(path, &header);
+		/* A prune may have removed it since the listing. */
+		has_segment |= found || !is_missing(path);
 	}
 	number_list_deinit(&segments);
-	if (!found)
+	if (!has_segment)
 		return error_set(err, STATUS_NOT_FOUND,
 		    "%s contains no journal segment", timeline);
+	if (!found)
+		return error_set(err, STATUS_IO,
+		    "the journal segments in %s are damaged or unreadable",
+		    timeline);
 	memcpy(out->owner, header.store_id, sizeof(out->owner));
 	out->shard = header.shard;
 	out->first_sequence = header.first_sequence;
 	return STATUS_OK;
 }
 
-/* Adds it, if it has anything. */
+/* Nodes that run as other users may share the archive. Root is no such user. */
+static bool
+is_closed_by_other_user(const char *timeline)
+{
+	struct stat info;
+
+	return access(timeline, R_OK | X_OK) != 0 && errno == EACCES &&
+	    stat(timeline, &info) == 0 && info.st_uid != 0 &&
+	    info.st_uid != geteuid();
+}
+
+/* A note may be missing, but one that cannot be read must not count as that. */
+static enum status
+check_note(const char *timeline, const char *name, struct error *err)
+{
+	struct buffer text = {0};
+	enum status status = small_file_read(
+	    file_system_real(), timeline, name, NOTE_BYTES_MAX, &text, err);
+
+	buffer_deinit(&text);
+	return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* Adds the timeline if it has a segment, or records why it is unreadable. */
 static void
 add(struct archive_list *list, const char *archive, const char *name)
 {
 	struct archive_timeline *timeline = &list->timelines[list->count];
-	struct error ignored;
+	struct error err;
 
 	path_join(timeline->path, archive, name);
 	memcpy(timeline->name, name, BACKUP_NAME_BYTES);
-	if (archive_origin_read(timeline->path, &timeline->origin, &ignored) !=
-	    STATUS_OK)
+	if (archive_origin_read(timeline->path, &timeline->origin, &err) !=
+		STATUS_OK ||
+	    check_note(timeline->path, ARCHIVED_NAME, &err) != STATUS_OK ||
+	    check_note(timeline->path, TIMELINE_WRITER_NAME, &err) !=
+		STATUS_OK) {
+		if (err.code != STATUS_NOT_FOUND &&
+		    !is_closed_by_other_user(timeline->path))
+			list->problem = err;
 		return;
+	}
 	timeline->has_writer = timeline_writer_read(timeline->path,
-				   &timeline->writer, &ignored) == STATUS_OK;
+				   &timeline->writer, &err) == STATUS_OK;
 	timeline->is_stopped = timeline_stop_is_recorded(timeline->path);
 	timeline->complete_ms =
 	    time_note_read(timeline->path, ARCHIVED_NAME) * 1000;

@@ -47,6 +47,8 @@ struct archive_timeline {
 struct archive_list {
 	struct archive_timeline *timelines;
 	size_t count;
+	/* Why an unreadable timeline is left out too; STATUS_OK: none is. */
+	struct error problem;
 	/* Set it to tell the copies of one member apart. May be NULL. */
 	archive_decode_entry *decode_entry;
 };

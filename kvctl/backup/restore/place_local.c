@@ -106,6 +106,8 @@ place_local_attach(struct survey *survey, struct place *place,
 		    archive);
 	else if (archive_list_read(archive, &place->archive, err) != STATUS_OK)
 		(void)error_copy(&place->archive_problem, err);
+	else
+		place->archive_problem = place->archive.problem;
 	place->archive.decode_entry = backup_archive_decode_entry;
 	add_timelines(survey, place);
 	for (size_t i = 0; i < place->backup_count; i++) {

@@ -245,6 +245,20 @@ may_have_archive(const struct branch_list *branches)
 	return false;
 }
 
+/* The newest writes may be in the part of an archive that cannot be read. */
+static enum status
+check_archives_are_readable(
+    const struct branch_list *branches, struct error *err)
+{
+	for (size_t i = 0; i < branches->count; i++) {
+		const struct place *place = branches->branches[i]->place;
+
+		if (place_has_unreadable_archive(place))
+			return error_copy(err, &place->archive_problem);
+	}
+	return STATUS_OK;
+}
+
 /* Returns true if a backup that `source` cannot use follows all archives. */
 static bool
 has_later_backup(const struct planner *planner,
@@ -316,12 +330,13 @@ plan_history(struct planner *planner, const struct branch_list *members,
 {
 	const struct restore_request *request = planner->request;
 	bool is_deployment = needs_all_shards(planner, members->branches[0]);
+	const struct branch_list *needed =
+	    is_deployment ? &planner->tips : members;
 	struct restore_source source;
 	enum status status;
 
 	if (!request->has_moment ||
-	    (request->is_default &&
-		!may_have_archive(is_deployment ? &planner->tips : members))) {
+	    (request->is_default && !may_have_archive(needed))) {
 		if (!is_deployment)
 			return plan_newest(planner, members, err);
 		planner->plan->is_deployment = planner->plan->needs_choice =
@@ -331,6 +346,9 @@ plan_history(struct planner *planner, const struct branch_list *members,
 		    "archives; restore each shard from its own folder",
 		    request->url);
 	}
+	if (request->is_now &&
+	    check_archives_are_readable(needed, err) != STATUS_OK)
+		return err->code;
 	if (is_deployment)
 		return planner_plan_shards(planner, members, err);
 	status = planner_choose_source(planner, members, false, &source, err);

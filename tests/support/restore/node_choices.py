@@ -1,7 +1,9 @@
 """What is restored from the backups of single nodes and clusters."""
 
+import glob
 import json
 import os
+import shutil
 import signal
 
 from support.nodes.cluster_nodes import Cluster
@@ -78,6 +80,22 @@ class NodeChoices(ChoiceCase):
             self.drop(place, ["kept", "mistake"])
         self.on_each_place(self.restores, ["kept", "new"])
         self.on_each_place(self.lists, ["kept", "new"])
+
+    def test_an_unreadable_timeline_is_not_passed_over(self) -> None:
+        site, source = self.site, self.start_node("kept")
+        moment = site.moment()
+        site.catch_up([source])
+        site.lose(source)
+        timeline, = glob.glob(site.directory + "/**/archive/2*", recursive=True)
+        later = os.path.dirname(timeline) + "/2999-01-01T00-00-00Z"
+        shutil.copytree(timeline, later)
+        os.remove(later + "/archived")
+        os.mkdir(later + "/archived")
+        self.refuses(site.directory, "/archived", *NOW)
+        for segment in glob.glob(later + "/*.log"):
+            os.truncate(segment, 1)
+        self.refuses(site.directory, "damaged or unreadable")
+        self.restores(site.directory, ["kept"], "--until", moment)
 
     def test_a_copy_beside_production_needs_a_choice(self) -> None:
         site, production = self.site, self.start_node("shared")

@@ -261,6 +261,9 @@ class ShardChoices(ChoiceCase):
         self.catch_up(*deployment.shards)
         site.lose(*self.running(*deployment.shards))
         name = max(os.listdir(site.directory + "/sets"))
+        for segment in glob.glob(site.directory + "/shard-*/archive/*/*.log"):
+            os.truncate(segment, 1)
+        self.refuses(site.directory, "damaged or unreadable")
         for archive in glob.glob(site.directory + "/shard-*/archive"):
             shutil.rmtree(archive)
             open(archive, "w").close()
