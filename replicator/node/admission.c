@@ -122,9 +122,17 @@ enum status
 admission_join(struct replicator *replicator, const struct replica *replica,
     struct error *err)
 {
+	/*
+	 * With certificates, an older store keeps its format. After a rollback
+	 * it may be upgraded without them, and then needs plaintext.
+	 */
+	bool may_roll_back = replicator->options.tls != NULL &&
+	    bootstrap_own_data(replicator->bootstrap)->exists;
+
 	/* The first founder is the one that writes the charter. */
 	if (replica->charter.founders[0].id == replica->id)
-		use_key(replicator, cluster_key_make(KEY_MADE_AT_FORMING));
+		use_key(replicator,
+		    cluster_key_make(KEY_MADE_AT_FORMING + may_roll_back));
 	else if (!replicator->admission.has_key)
 		use_new_key(replicator);
 	return save_key(replicator, err);
