@@ -28,6 +28,7 @@ struct cluster_floor {
 	struct loop_timer *timer;
 	unsigned member_ticks; /* since it is a member, up to SILENCE_TICKS */
 	bool has_started;
+	bool awaits_cluster; /* the timer is stopped until the role changes */
 	bool is_in; /* the store has the floor */
 	uint64_t replay_index; /* committed when a leader was first known */
 	struct store_requests *sink; /* NULL before and after the raise */
@@ -186,10 +187,6 @@ advance(struct cluster_floor *floor)
 	struct replicator *replicator = floor->options.replicator;
 	struct error err;
 
-	if (replicator_configuration(replicator) == NULL) {
-		report_ready(floor);
-		return;
-	}
 	floor->member_ticks += floor->member_ticks < SILENCE_TICKS;
 	if (members_check_releases(replicator, &err) != STATUS_OK) {
 		/* The log may yet show that the others have raised it. */
@@ -208,16 +205,12 @@ advance(struct cluster_floor *floor)
 	}
 }
 
-/* A node that is in no cluster yet may be about to found one. */
 static bool
-may_need_newest_rules(const struct cluster_floor *floor)
+needs_newest_rules(const struct cluster_floor *floor)
 {
-	const struct replicator *replicator = floor->options.replicator;
-
 	return (writes_features(floor->options.writes) & FEATURE_APPLY_V5) ==
 	    0 &&
-	    (replicator_configuration(replicator) == NULL ||
-		replicator_excludes_previous(replicator));
+	    replicator_excludes_previous(floor->options.replicator);
 }
 
 static void
@@ -236,6 +229,12 @@ on_tick(void *context)
 {
 	struct cluster_floor *floor = context;
 
+	floor->awaits_cluster =
+	    replicator_configuration(floor->options.replicator) == NULL;
+	if (floor->awaits_cluster) {
+		report_ready(floor);
+		return;
+	}
 	if (!format_floor_is_in(writes_features(floor->options.writes))) {
 		loop_timer_start(floor->timer, TICK_MS);
 		advance(floor);
@@ -248,7 +247,7 @@ on_tick(void *context)
 		floor->step = FLOOR_REGISTRATION;
 		random_fill(&floor->writer, sizeof(floor->writer));
 	}
-	if (may_need_newest_rules(floor)) {
+	if (needs_newest_rules(floor)) {
 		loop_timer_start(floor->timer, TICK_MS);
 		add_newest_rules(floor);
 		return;
@@ -270,6 +269,13 @@ cluster_floor_create(const struct cluster_floor_options *options)
 	    loop_timer_create(worker_loop(options->worker), on_tick, floor);
 	loop_timer_start(floor->timer, 0);
 	return floor;
+}
+
+void
+cluster_floor_on_role(struct cluster_floor *floor)
+{
+	if (floor->awaits_cluster)
+		loop_timer_start(floor->timer, 0);
 }
 
 void

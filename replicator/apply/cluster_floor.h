@@ -48,6 +48,9 @@ struct cluster_floor_options {
 struct cluster_floor *
 cluster_floor_create(const struct cluster_floor_options *options);
 
+/* Call after REPLICATOR_ROLE. A node that is in no cluster idles until then. */
+void cluster_floor_on_role(struct cluster_floor *floor);
+
 /* Accepts NULL. */
 void cluster_floor_close(struct cluster_floor *floor);
 

@@ -217,6 +217,7 @@ on_role(struct service *service)
 	if (status.is_removed)
 		reads_on_removal(service->reads);
 	writes_on_role(service->writes);
+	cluster_floor_on_role(service->floor);
 	audit_on_role(service->audit);
 	node_status_on_role(service->status);
 }
