@@ -23,8 +23,6 @@
 #include "kvctl/shard/local_shard.h"
 #include "replicator/bootstrap/own_data.h"
 
-/* How often a node is looked for that has just been started. */
-#define STRANGER_ROUNDS 25
 #define TIME_BYTES 32
 
 /* Status */
@@ -276,13 +274,15 @@ try_add(const struct kvctl *kvctl, struct addition *add, struct error *err)
 static enum status
 add_node(const struct kvctl *kvctl, struct addition *add, struct error *err)
 {
-	for (unsigned round = 0; round < STRANGER_ROUNDS; round++) {
+	uint64_t end_ms = moment_ms() + kvctl->timeout_ms;
+
+	do {
 		enum status status = try_add(kvctl, add, err);
 
 		if (status != STATUS_NOT_FOUND)
 			return status;
 		sleep_ms(CLUSTER_POLL_MS);
-	}
+	} while (moment_ms() < end_ms);
 	return error_set(err, STATUS_NOT_FOUND,
 	    "no node named \"%.64s\" is waiting to join; start this "
 	    "release with -node-id %.64s, an empty -data-dir, "
