@@ -74,8 +74,8 @@ $(call library,frontend/redis,\
     script_client/script_turns.c script_client/value_builder.c \
     script_client/worker_loads.c \
     search/catalog_commit.c search/catalog_plan.c search/document_delete.c \
-    search/indexer_link.c search/search_catalog.c search/search_changes.c \
-    search/search_queries.c \
+    search/indexer_link.c search/key_search.c search/search_catalog.c \
+    search/search_changes.c search/search_queries.c \
     sentinel/isolation.c sentinel/resp_sentinel.c sentinel/role_change.c \
     sentinel/sentinel.c sentinel/sentinel_events.c \
     sentinel/sentinel_failover.c sentinel/sentinel_gate.c \

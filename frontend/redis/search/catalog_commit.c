@@ -10,6 +10,7 @@
 #include "frontend/core/session/session_stop.h"
 #include "common/protocols/resp/resp_writer.h"
 #include "frontend/redis/search/document_delete.h"
+#include "frontend/redis/search/key_search.h"
 #include "frontend/redis/search/search_queries.h"
 #include "frontend/redis/server/resp_server.h"
 #include "frontend/redis/server/resp_state.h"
@@ -26,6 +27,7 @@ struct catalog_commit {
 	struct arena memory; /* of the change */
 	struct loop_timer *timer; /* starts the next attempt */
 	uint64_t deadline_ms; /* for conflicts; 0 before the first */
+	struct key_search *search; /* for SKIPINITIALSCAN, until it is done */
 	/* For FT.DROPINDEX DD: */
 	struct document_delete *deletion;
 	uint64_t definition_hash; /* of the index that it empties */
@@ -200,6 +202,30 @@ attempt_change(struct catalog_commit *commit)
 	catalog_plan_deinit(&plan);
 }
 
+/*
+ * An index is derived from the store, and so cannot leave out older keys. A
+ * client that asks for that would find them, and FT.DROPINDEX DD delete them.
+ */
+static void
+check_nothing_is_skipped(struct catalog_commit *commit)
+{
+	enum key_search_result result;
+	struct error err;
+
+	if (key_search_step(commit->search, &result, &err) != STATUS_OK) {
+		fail_commit(commit, err.code, err.text);
+	} else if (result == KEY_SEARCH_FOUND) {
+		reply_with(commit,
+		    "ERR SKIPINITIALSCAN is not supported while keys with the "
+		    "index's prefixes exist; omit it to index them too, or use "
+		    "another prefix");
+	} else if (result == KEY_SEARCH_NONE) {
+		key_search_close(commit->search);
+		commit->search = NULL;
+		loop_timer_start(commit->timer, 0);
+	}
+}
+
 static void
 on_timer(void *context)
 {
@@ -214,18 +240,20 @@ on_timer(void *context)
 	else if (session_stop_interrupts(session))
 		fail_commit(
 		    commit, STATUS_SHUTDOWN, "this worker is being restarted");
-	else if (!write_client_admit_step(client) &&
+	else if (commit->search == NULL && !write_client_admit_step(client) &&
 	    write_client_is_open(client))
 		loop_timer_start(commit->timer, PAUSE_MS);
 	else if (view_reader_refresh(session->front->reader, &err) != STATUS_OK)
 		fail_commit(commit, err.code, err.text);
+	else if (commit->search != NULL)
+		check_nothing_is_skipped(commit);
 	else
 		attempt_change(commit);
 }
 
 static struct catalog_commit *
 create_commit(struct resp *resp, const struct catalog_change *change,
-    const struct catalog_entry *index)
+    const struct catalog_plan *plan)
 {
 	struct catalog_commit *commit = mem_new(sizeof(*commit));
 	struct slice *words;
@@ -239,14 +267,22 @@ create_commit(struct resp *resp, const struct catalog_change *change,
 		loop_timer_create(resp->tcp->front->loop, on_timer, commit)};
 	/* An alias may move to another index while documents are deleted. */
 	if (change->verb == CATALOG_DROP_DOCUMENTS) {
-		commit->change.name = index->name;
-		commit->definition_hash = hash64(index->value);
+		commit->change.name = plan->index.name;
+		commit->definition_hash = hash64(plan->index.value);
 	}
 	commit->change.name = arena_dup(&commit->memory, commit->change.name);
 	words = arena_new(&commit->memory, change->word_count * sizeof(*words));
 	for (size_t i = 0; i < change->word_count; i++)
 		words[i] = arena_dup(&commit->memory, change->words[i]);
 	commit->change.words = words;
+	if (plan->skipped_prefix_count > 0)
+		commit->search = key_search_create(
+		    &(struct key_search_options){.front = resp->tcp->front,
+			.reader = &resp->tcp->reader,
+			.database = resp->client.database,
+			.prefixes = plan->skipped_prefixes,
+			.prefix_count = plan->skipped_prefix_count,
+			.timer = commit->timer});
 	loop_timer_start(commit->timer, 0);
 	return commit;
 }
@@ -261,7 +297,7 @@ catalog_commit_start(struct resp *resp, const struct catalog_change *change)
 	make_plan(resp, change, &plan);
 	switch (plan.verdict) {
 	case PLAN_ACCEPTED:
-		resp->catalog_commit = create_commit(resp, change, &plan.index);
+		resp->catalog_commit = create_commit(resp, change, &plan);
 		*call->pending = (struct resp_pending){.form = call->form};
 		answer = ANSWER_SUBMITTED;
 		break;
@@ -284,6 +320,7 @@ catalog_commit_close(struct catalog_commit *commit)
 {
 	if (commit == NULL)
 		return;
+	key_search_close(commit->search);
 	document_delete_close(commit->deletion);
 	loop_timer_close(commit->timer);
 	arena_deinit(&commit->memory);

@@ -117,29 +117,20 @@ extend_definition(
 	return plan->verdict == PLAN_ACCEPTED;
 }
 
-/*
- * An index is derived from the store, and so cannot leave out older keys. A
- * client that asks for that would find them, and FT.DROPINDEX DD delete them.
- */
 static bool
-check_nothing_is_skipped(struct catalog_plan *plan)
+find_skipped_prefixes(struct catalog_plan *plan)
 {
 	struct index_definition definition;
-	enum status status = definition_decode(plan->index.value,
-	    &plan->catalog.memory, &definition, &plan->error);
-	bool has_key = false;
 
-	if (status == STATUS_OK && (definition.options & INDEX_SKIPS_SCAN) == 0)
-		return true;
-	if (status == STATUS_OK)
-		status = search_catalog_may_have_key(&plan->catalog,
-		    definition.prefixes, definition.prefix_count, &has_key,
-		    &plan->error);
-	return check_status(plan, status) &&
-	    check_that(plan, !has_key,
-		"ERR SKIPINITIALSCAN is not supported while keys with the "
-		"index's prefixes exist, or many were deleted recently; "
-		"omit it to index them too, or use another prefix");
+	if (!check_status(plan,
+		definition_decode(plan->index.value, &plan->catalog.memory,
+		    &definition, &plan->error)))
+		return false;
+	if ((definition.options & INDEX_SKIPS_SCAN) != 0) {
+		plan->skipped_prefixes = definition.prefixes;
+		plan->skipped_prefix_count = definition.prefix_count;
+	}
+	return true;
 }
 
 /* The command fails if the entry has been written since it was read. */
@@ -169,7 +160,7 @@ plan_create(struct catalog_plan *plan, const struct catalog_change *change)
 		"Index already exists") ||
 	    !extend_definition(plan, change) ||
 	    !check_rights(plan, plan->index.value, KEY_READ) ||
-	    !check_nothing_is_skipped(plan) || !check_room(plan, CATALOG_INDEX))
+	    !find_skipped_prefixes(plan) || !check_room(plan, CATALOG_INDEX))
 		return;
 	add_command(plan, COMMAND_CHECK, &alias);
 	add_command(plan, COMMAND_PUT, &plan->index);

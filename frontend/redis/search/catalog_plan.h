@@ -54,6 +54,9 @@ struct catalog_plan {
 	enum plan_verdict verdict;
 	struct error error;
 	struct catalog_entry index; /* that the change is about */
+	/* For SKIPINITIALSCAN: the caller checks that no key has these. */
+	const struct slice *skipped_prefixes;
+	size_t skipped_prefix_count;
 	struct command *commands;
 	size_t command_count;
 };

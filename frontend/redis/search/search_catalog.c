@@ -5,15 +5,11 @@
 #include "common/engine/lsm/view/view_reader.h"
 #include "common/engine/lsm/view/view_scan.h"
 #include "common/engine/shard/slot_table.h"
-#include "common/os/clock.h"
 #include "common/protocols/access/user.h"
 #include "common/engine/reader/tcp_reader.h"
 #include "common/protocols/search/definition.h"
 
 #define PAGE_BYTES_MAX (256U << 10)
-
-/* The loop waits for the search. A million deleted keys take about 0.6 s. */
-#define KEY_SEARCH_MS_MAX 1000U
 
 struct listing {
 	enum catalog_kind kind;
@@ -95,12 +91,16 @@ visit_entry(void *context, const struct tcp_entry *entry)
 			key.name, entry->key, entry->value, entry->sequence});
 }
 
-/* Scans the keys that begin with `range.start`. is_done() may be NULL. */
 static enum status
-scan_prefix(struct search_catalog *catalog, struct tcp_range range,
-    void (*visit)(void *context, const struct tcp_entry *entry), void *context,
-    bool (*is_done)(void *context), struct error *err)
+scan_entries(struct search_catalog *catalog, struct slice prefix,
+    struct listing *listing, struct error *err)
 {
+	struct tcp_range range = {.database = SYSTEM_DATABASE,
+	    .start = prefix,
+	    .keys_only = listing->keys_only,
+	    .steps_max = VIEW_SCAN_STEPS_DEFAULT,
+	    .entries_max = VIEW_SCAN_STEPS_DEFAULT,
+	    .bytes_max = PAGE_BYTES_MAX};
 	const struct tcp_store store = tcp_reader_store(catalog->reader);
 	struct view_reader *view = catalog->reader->view;
 	struct table_misses *misses = view_reader_misses(view);
@@ -110,15 +110,12 @@ scan_prefix(struct search_catalog *catalog, struct tcp_range range,
 
 	buffer_append_prefix_end(&end, range.start);
 	range.end = buffer_slice(&end);
-	range.steps_max = VIEW_SCAN_STEPS_DEFAULT;
-	range.bytes_max = PAGE_BYTES_MAX;
 	if (!catalog->never_blocks)
 		(void)view_reader_defer(view, NULL);
-	while (status == STATUS_OK && !is_end &&
-	    (is_done == NULL || !is_done(context))) {
+	while (status == STATUS_OK && !is_end) {
 		struct buffer resume = {0};
 
-		status = store.scan(store.context, &range, visit, context,
+		status = store.scan(store.context, &range, visit_entry, listing,
 		    &resume, &is_end, err);
 		range.start =
 		    arena_dup(&catalog->memory, buffer_slice(&resume));
@@ -131,60 +128,6 @@ scan_prefix(struct search_catalog *catalog, struct tcp_range range,
 	buffer_deinit(&end);
 	(void)view_reader_defer(view, misses);
 	return status;
-}
-
-static enum status
-scan_entries(struct search_catalog *catalog, struct slice prefix,
-    struct listing *listing, struct error *err)
-{
-	const struct tcp_range range = {.database = SYSTEM_DATABASE,
-	    .start = prefix,
-	    .keys_only = listing->keys_only,
-	    .entries_max = VIEW_SCAN_STEPS_DEFAULT};
-
-	return scan_prefix(catalog, range, visit_entry, listing, NULL, err);
-}
-
-struct key_search {
-	uint64_t until_ms;
-	bool may_have_key;
-};
-
-static void
-note_key(void *context, const struct tcp_entry *entry)
-{
-	struct key_search *search = context;
-
-	search->may_have_key = true;
-}
-
-static bool
-is_search_done(void *context)
-{
-	struct key_search *search = context;
-
-	search->may_have_key |=
-	    clock_monotonic_ms(&clock_system) > search->until_ms;
-	return search->may_have_key;
-}
-
-enum status
-search_catalog_may_have_key(struct search_catalog *catalog,
-    const struct slice *prefixes, size_t count, bool *out, struct error *err)
-{
-	struct key_search search = {
-	    .until_ms = clock_monotonic_ms(&clock_system) + KEY_SEARCH_MS_MAX};
-	struct tcp_range range = {
-	    .database = catalog->database, .keys_only = true, .entries_max = 1};
-
-	for (size_t i = 0; i < count && !search.may_have_key; i++) {
-		range.start = prefixes[i];
-		if (scan_prefix(catalog, range, note_key, &search,
-			is_search_done, err) != STATUS_OK)
-			return err->code;
-	}
-	*out = search.may_have_key;
-	return STATUS_OK;
 }
 
 enum status

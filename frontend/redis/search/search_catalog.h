@@ -5,8 +5,8 @@
  * The caller refreshes the reader. A read may block on the disk, unless the
  * caller sets `never_blocks`. It then fails with STATUS_COLD.
  *
- * Ownership  Results live in the catalog's arena, until
- * search_catalog_deinit(). Threads    All on the loop's thread.
+ * Ownership  Results live in the catalog's arena, until it is deinitialized.
+ * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_REDIS_SEARCH_SEARCH_CATALOG_H
 #define FRONTEND_REDIS_SEARCH_SEARCH_CATALOG_H
@@ -56,14 +56,6 @@ search_catalog_visit_fn(void *context, const struct catalog_entry *entry);
 /* Visits the database's entries of one kind, in the order of their names. */
 enum status search_catalog_list(struct search_catalog *catalog,
     enum catalog_kind kind, search_catalog_visit_fn *visit, void *context,
-    struct error *err) MUST_CHECK;
-
-/*
- * Sets *out to true if a key of the database, of any type, has one of the
- * prefixes, or if deleted and expired keys make the search take over a second.
- */
-enum status search_catalog_may_have_key(struct search_catalog *catalog,
-    const struct slice *prefixes, size_t count, bool *out,
     struct error *err) MUST_CHECK;
 
 /* INVALID if all databases together have SEARCH_INDEXES_MAX of this kind. */
