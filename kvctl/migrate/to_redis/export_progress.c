@@ -164,25 +164,31 @@ export_progress_sequence(const struct export_progress *place)
 	return take_apart(place->feed, &history, &sequence) ? sequence : 0;
 }
 
+bool
+export_progress_is_of(
+    const struct export_progress *place, struct slice feed, const char *store)
+{
+	struct slice history;
+	uint64_t sequence;
+
+	if (!take_apart(place->feed, &history, &sequence) ||
+	    strcmp(place->store, store) == 0)
+		return true;
+	/* The dash ends the history. */
+	return slice_starts_with(feed, slice_of(place->feed, history.size + 1));
+}
+
 void
 export_progress_miss(
     struct export_progress *place, struct slice feed, const char *store)
 {
-	char before[sizeof(place->feed)];
-	struct slice history;
-	struct slice new_history;
-	uint64_t sequence;
-	uint64_t new_sequence;
-	uint64_t since = 0;
+	uint64_t since = export_progress_is_of(place, feed, store)
+	    ? export_progress_sequence(place)
+	    : 0;
 
-	memcpy(before, place->feed, sizeof(before));
 	export_progress_move(place, feed);
-	if (take_apart(before, &history, &sequence) &&
-	    take_apart(place->feed, &new_history, &new_sequence) &&
-	    new_sequence >= sequence &&
-	    (slice_equal(history, new_history) ||
-		strcmp(place->store, store) == 0))
-		since = sequence;
+	if (export_progress_sequence(place) < since)
+		since = 0;
 	snprintf(place->store, sizeof(place->store), "%s", store);
 	if (since > 0 && place->since != EXPORT_NOT) {
 		/* Continue this round, because most of it may be done. */

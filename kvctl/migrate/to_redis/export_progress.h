@@ -85,6 +85,14 @@ uint64_t export_progress_sequence(const struct export_progress *place);
 void export_progress_move(struct export_progress *place, struct slice feed);
 
 /*
+ * Returns false if the position is of another store than a node with this
+ * cursor and id. Members share the history of their cursors. A single node
+ * changes it at a restart, but keeps its id.
+ */
+bool export_progress_is_of(
+    const struct export_progress *place, struct slice feed, const char *store);
+
+/*
  * Changes are missing before `feed`, by a node with this store: the keys have
  * to be gone over for what came since the last place, or for all if that was
  * of another store, or of this one before it was restored.

@@ -267,8 +267,17 @@ static enum status
 miss(struct redis_export *export, const struct frame_event *event,
     struct error *err)
 {
+	bool replaces =
+	    !export->has_begun && export->options.start == EXPORT_REPLACES;
+
 	if (redis_export_learn_store(export, err) != STATUS_OK)
 		return err->code;
+	/* The node may have lost its data, of which the Redis has a copy. */
+	if (!replaces &&
+	    !export_progress_is_of(&export->now, event->place, export->store))
+		return error_set(err, STATUS_INVALID,
+		    "the Redis has the data of another store; check the node's "
+		    "address and data, or overwrite the Redis with --replace");
 	export_progress_miss(&export->now, event->place, export->store);
 	redis_export_clean(export);
 	return STATUS_OK;
