@@ -13,6 +13,7 @@
 #include "kvctl/migrate/formats/import_contents.h"
 #include "kvctl/migrate/loader/import_documents.h"
 #include "kvctl/migrate/loader/import_indexes.h"
+#include "kvctl/migrate/loader/import_replace.h"
 #include "kvctl/migrate/loader/import_run.h"
 #include "kvctl/cli/output.h"
 #include "kvctl/cli/progress.h"
@@ -230,7 +231,8 @@ begin(struct aof_import *import, struct error *err)
 		    ? error_wrap(err,
 			  "the AOF is truncated, so --replace needs --partial")
 		    : err->code;
-	if ((has_keys ? target_marks_restart(set, &mark, err)
+	if ((has_keys ? import_replace_restart(set, &mark,
+			    import_takes_indexes(import->kvctl), err)
 		      : target_marks_write(set, &mark, err)) != STATUS_OK)
 		return err->code;
 	return target_fences_raise(set, true, err);

@@ -11,6 +11,7 @@
 #include "kvctl/cli/advice.h"
 #include "kvctl/migrate/formats/import_contents.h"
 #include "kvctl/migrate/loader/import_indexes.h"
+#include "kvctl/migrate/loader/import_replace.h"
 #include "kvctl/migrate/loader/import_run.h"
 #include "kvctl/migrate/live/live_import.h"
 #include "kvctl/migrate/target/deadline.h"
@@ -169,18 +170,23 @@ check_client_writes(struct live_import *live, struct error *err)
 /* Deletes the keys in the import's scope, and writes the mark of a snapshot. */
 static enum status
 clear_target(struct live_import *live, const struct copy_name *copy,
-    const struct import_contents *contents, struct error *err)
+    const struct import_contents *contents, bool has_indexes, struct error *err)
 {
 	const struct import_mark mark = {.phase = IMPORT_COPYING,
 	    .copy = *copy,
 	    .holds_fields = contents->has_field_deadlines};
+	bool is_resync = live_import_mark(live).copy.id[0] != '\0';
+	/* The indexes of an earlier copy cannot be told from the node's own. */
+	bool drops_indexes = import_takes_indexes(live->kvctl) &&
+	    (has_replace(live) || (is_resync && has_indexes));
 
 	if (check_client_writes(live, err) != STATUS_OK)
 		return err->code;
-	if (live_import_mark(live).copy.id[0] != '\0')
+	if (is_resync)
 		import_print("the source started a full resync; discarding "
 			     "the previous copy");
-	if (target_marks_restart(&live->targets, &mark, err) != STATUS_OK)
+	if (import_replace_restart(&live->targets, &mark, drops_indexes, err) !=
+	    STATUS_OK)
 		return err->code;
 	/* The masters of a Redis Cluster share the fences. */
 	return target_fences_raise(
@@ -219,7 +225,7 @@ cannot_index(const struct live_import *live)
 /* Reads the whole file without writing, and reports what is not imported. */
 static enum status
 verify_snapshot(struct live_import *live, struct import_options options,
-    const struct copy_name *copy, struct error *err)
+    const struct copy_name *copy, bool *has_indexes, struct error *err)
 {
 	struct import_counts counts;
 
@@ -228,6 +234,7 @@ verify_snapshot(struct live_import *live, struct import_options options,
 	options.goes_on = false;
 	options.on_progress = on_read;
 	(void)import_run(&options, &counts);
+	*has_indexes = counts.indexes > 0;
 	if (!counts.is_whole)
 		return error_set(err, STATUS_INVALID,
 		    "the source's snapshot cannot be read to its end; the "
@@ -300,6 +307,7 @@ live_import_load_snapshot(
 	    .holds_deadlines = true,
 	    .scope = &live->scope,
 	    .has_only_keys = live != live->group->imports,
+	    .replaces_indexes = has_replace(live),
 	    .contents = &contents,
 	    .context = live,
 	    .on_progress = on_written,
@@ -308,12 +316,15 @@ live_import_load_snapshot(
 	bool is_begun = mark.phase == IMPORT_COPYING && !live->needs_snapshot &&
 	    copy_name_equal(&mark.copy, copy);
 	struct spool_extent extent;
+	bool has_indexes;
 
 	spool_copy_path(live->spool, copy, path);
-	if (verify_snapshot(live, options, copy, err) == STATUS_OK &&
+	if (verify_snapshot(live, options, copy, &has_indexes, err) ==
+		STATUS_OK &&
 	    live_import_check_target(live, err) == STATUS_OK &&
 	    (is_begun ||
-		clear_target(live, copy, &contents, err) == STATUS_OK) &&
+		clear_target(live, copy, &contents, has_indexes, err) ==
+		    STATUS_OK) &&
 	    write_snapshot(live, &options, copy, err) == STATUS_OK)
 		return STATUS_OK;
 	/* Another full resync deletes the file. */

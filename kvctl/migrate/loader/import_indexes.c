@@ -14,6 +14,7 @@ struct index_import {
 	const struct import_options *options;
 	struct import_counts *counts;
 	int database; /* the file's only one, for --db; -1: not known yet */
+	struct listed_index index; /* being written, with the node's database */
 };
 
 /* Turns a database of the file into that of the node. */
@@ -73,12 +74,15 @@ report_failure(const struct index_import *import,
 static enum status
 write_index(void *context, struct redis_client *client, struct error *err)
 {
-	const struct listed_index *index = context;
+	const struct index_import *import = context;
 
-	if (redis_server_select(client, index->database, err) != STATUS_OK)
+	if (redis_server_select(client, import->index.database, err) !=
+	    STATUS_OK)
 		return err->code;
-	return index_copy_write(
-	    client, index->script, INDEX_CONFLICT_FAILS, err);
+	return index_copy_write(client, import->index.script,
+	    import->options->replaces_indexes ? INDEX_CONFLICT_REPLACES
+					      : INDEX_CONFLICT_FAILS,
+	    err);
 }
 
 static enum status
@@ -86,15 +90,16 @@ import_index(struct index_import *import, const struct listed_index *index,
     struct error *err)
 {
 	const struct import_scope *scope = import->options->scope;
-	struct listed_index copy = *index;
+	struct listed_index *copy = &import->index;
 
 	if (scope != NULL && scope->database >= 0 &&
 	    scope->database != index->database)
 		return STATUS_OK;
-	if (map_database(import, &copy.database, err) != STATUS_OK ||
+	*copy = *index;
+	if (map_database(import, &copy->database, err) != STATUS_OK ||
 	    (!import->options->is_dry_run &&
-		node_link_run(find_link(import, copy.database), write_index,
-		    &copy, err) != STATUS_OK))
+		node_link_run(find_link(import, copy->database), write_index,
+		    import, err) != STATUS_OK))
 		return report_failure(import, index, err);
 	import->counts->indexes++;
 	import->counts->module_indexes += index->is_module_data;
@@ -106,7 +111,8 @@ import_indexes_write(const struct import_options *options,
     const struct index_list *indexes, int database,
     struct import_counts *counts, struct error *err)
 {
-	struct index_import import = {options, counts, database};
+	struct index_import import = {
+	    .options = options, .counts = counts, .database = database};
 	struct slice listed = buffer_slice(&indexes->bytes);
 	enum status status = STATUS_OK;
 	struct listed_index index;

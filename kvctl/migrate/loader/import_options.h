@@ -39,6 +39,7 @@ struct import_options {
 	/* Selects the keys that this shard serves, after --db. NULL: all. */
 	const struct selected_shard *shard;
 	bool has_only_keys; /* another source has libraries and indexes */
+	bool replaces_indexes; /* those with another definition */
 
 	/* The source still expires the keys (../migration/deadline.h). */
 	bool holds_deadlines;

@@ -1,7 +1,9 @@
 #include "kvctl/migrate/loader/import_replace.h"
 
 #include "common/client/redis/redis_client.h"
+#include "common/client/redis/redis_server.h"
 #include "kvctl/cli/arguments.h"
+#include "kvctl/migrate/indexes/index_copy.h"
 #include "kvctl/migrate/loader/import_options.h"
 #include "kvctl/migrate/target/target_marks.h"
 
@@ -80,4 +82,67 @@ import_replace_run(const struct kvctl *kvctl, struct target_set *set,
 		import_takes_libraries(kvctl)
 	    ? target_set_require_no_libraries(set, true, err)
 	    : STATUS_OK;
+}
+
+/* Indexes that the user may not list count as present. */
+static enum status
+find_indexes(struct target_set *set, bool *out, struct error *err)
+{
+	struct index_list indexes = {0};
+	enum status status = STATUS_OK;
+
+	*out = false;
+	FOR_EACH_TARGET(target, set)
+		if (status == STATUS_OK)
+			status = index_copy_list(
+			    &target->writer.link, -1, &indexes, out, err);
+	*out |= buffer_size(&indexes.bytes) > 0;
+	index_list_deinit(&indexes);
+	return status;
+}
+
+static enum status
+read_databases(void *out, struct redis_client *client, struct error *err)
+{
+	return redis_server_databases(client, out, err);
+}
+
+/* The import of an AOF may lack the right to count the node's databases. */
+static enum status
+clear_used_databases(const struct target_set *set, struct import_target *target,
+    struct error *err)
+{
+	struct redis_databases used;
+
+	if (node_link_run(&target->writer.link, read_databases, &used, err) !=
+	    STATUS_OK)
+		return err->code;
+	for (int i = 0; i <= used.last; i++)
+		if (used.has_keys[i] &&
+		    target_marks_clear(set, target, i, err) != STATUS_OK)
+			return err->code;
+	return STATUS_OK;
+}
+
+enum status
+import_replace_restart(struct target_set *set, const struct import_mark *mark,
+    bool drops_indexes, struct error *err)
+{
+	const struct import_mark none = {.phase = IMPORT_COPYING,
+	    .holds_fields = target_marks_common(set).holds_fields};
+	bool keeps_indexes = false;
+
+	if (!drops_indexes &&
+	    find_indexes(set, &keeps_indexes, err) != STATUS_OK)
+		return err->code;
+	/* Its FLUSHDB is faster than deleting each key, but drops indexes. */
+	if (!keeps_indexes)
+		return target_marks_restart(set, mark, err);
+	/* A later run must not resume on keys that are half deleted. */
+	if (target_marks_write(set, &none, err) != STATUS_OK)
+		return err->code;
+	FOR_EACH_TARGET(target, set)
+		if (clear_used_databases(set, target, err) != STATUS_OK)
+			return err->code;
+	return target_marks_write(set, mark, err);
 }

@@ -1,9 +1,10 @@
-/* import_replace - deletes the keys that the import of a file replaces. */
+/* import_replace - deletes the keys that an import replaces. */
 #ifndef KVCTL_MIGRATE_LOADER_IMPORT_REPLACE_H
 #define KVCTL_MIGRATE_LOADER_IMPORT_REPLACE_H
 
 #include "kvctl/cli/kvctl.h"
 
+struct import_mark;
 struct target_set;
 
 struct import_replacement {
@@ -24,5 +25,13 @@ enum status import_replace_check(const struct kvctl *kvctl,
 enum status
 import_replace_run(const struct kvctl *kvctl, struct target_set *set,
     const struct import_replacement *replacement, struct error *err) MUST_CHECK;
+
+/*
+ * Deletes the keys for a live import or an AOF, and writes its mark. The node's
+ * indexes stay unless `drops_indexes`.
+ */
+enum status
+import_replace_restart(struct target_set *set, const struct import_mark *mark,
+    bool drops_indexes, struct error *err) MUST_CHECK;
 
 #endif
