@@ -71,6 +71,7 @@ add_elements(struct reader *reader, uint64_t seed, uint64_t *sum)
 
 	for (uint64_t index = 0;; index += value->type == VALUE_LIST) {
 		enum rdb_found found;
+		uint64_t deadline_ms;
 
 		value->element = (struct element){SLICE_EMPTY, SLICE_EMPTY};
 		found = rdb_value_next_element(value, &reader->rdb.rdb);
@@ -80,6 +81,10 @@ add_elements(struct reader *reader, uint64_t seed, uint64_t *sum)
 		if (value->type == VALUE_SORTED_SET &&
 		    score_load(element->value) == 0)
 			value->element.value = SLICE_EMPTY;
+		if (reader->now_ms > 0 &&
+		    rdb_value_has_field_deadlines(value) &&
+		    !varint_take(&value->element.value, &deadline_ms))
+			return false;
 		if (reader->now_ms == 0 ||
 		    !element_is_record(value->type, element))
 			*sum += checksum64(element->value,

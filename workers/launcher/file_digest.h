@@ -33,8 +33,8 @@ enum status file_digest_read(
 
 /*
  * Checks if two RDB files have the same keys and values at `now_ms`. Ignores
- * what the replay of an AOF does not reproduce exactly: deadlines of keys,
- * consumer groups, and the registers of a HyperLogLog.
+ * what the replay of an AOF does not reproduce exactly: deadlines of keys and
+ * fields, consumer groups, and the registers of a HyperLogLog.
  */
 enum status file_digest_compare(const char *first, const char *second,
     uint64_t now_ms, bool *is_equal, struct error *err) MUST_CHECK;
