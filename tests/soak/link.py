@@ -70,11 +70,23 @@ class Link:
             self.client.close()
             self.client = None
 
+    def describe(self) -> str:
+        """Returns what the node knows of a Redis client, such as its unread
+        input and its last command."""
+        if not isinstance(self.client, RespClient):
+            return "no details"
+        address = " addr=%s:%d " % self.client.socket.getsockname()
+        listed = self.world.shards[self.shard].client(node=self.node).call(
+            "CLIENT", "LIST").decode().splitlines()
+        return next((line for line in listed if address in line), "not listed")
+
     def drop(self, error: Exception) -> None:
-        self.close()
         if not self.world.has_faults:
-            assert self.may_drop and not isinstance(error, TimeoutError), (
+            assert not isinstance(error, TimeoutError), (
+                "no reply from %s: %s" % (self.node.folder, self.describe()))
+            assert self.may_drop, (
                 "a connection was lost without a fault: %r" % error)
+        self.close()
 
     def try_next_shard(self) -> None:
         self.close()
