@@ -124,8 +124,8 @@ size_t overlay_commit_bytes(const struct overlay *overlay);
  * Measures the writes of the first script after overlay_reset(). Returns false
  * if there are none, or if they span databases.
  */
-bool overlay_measure(
-    struct overlay *overlay, bool publishes, struct script_change *out);
+bool overlay_measure(struct overlay *overlay, bool is_multi, bool publishes,
+    struct script_change *out);
 
 /* Ends the round. Must precede overlay_commit(). */
 void overlay_end(struct overlay *overlay);

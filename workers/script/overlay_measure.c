@@ -138,10 +138,17 @@ add_key(struct overlay *overlay, struct overlay_key *key, struct measure *sum)
 }
 
 static enum change_shape
-find_shape(const struct measure *sum, bool publishes)
+find_shape(const struct measure *sum, bool is_multi, bool publishes)
 {
 	unsigned written = sum->written_kinds;
 
+	/* After a blocking move, Bull locks the job and records its start. */
+	if (publishes && (written & KEY_HASH) != 0 &&
+	    (sum->grown_kinds & ~(unsigned)KEY_HASH) == KEY_EXPIRING_STRING)
+		return SHAPE_RECORD;
+	/* A script can remove a job and record it in one step. */
+	if (!is_multi)
+		return SHAPE_OTHER;
 	if (sum->grown_kinds == KEY_LIST)
 		return SHAPE_PUSH;
 	/* RQ's workers keep their state, and that of their job, in this way. */
@@ -162,8 +169,8 @@ find_shape(const struct measure *sum, bool publishes)
 }
 
 bool
-overlay_measure(
-    struct overlay *overlay, bool publishes, struct script_change *out)
+overlay_measure(struct overlay *overlay, bool is_multi, bool publishes,
+    struct script_change *out)
 {
 	struct measure sum = {0};
 
@@ -175,7 +182,7 @@ overlay_measure(
 			return false;
 	}
 	*out = sum.change;
-	out->shape = find_shape(&sum, publishes);
+	out->shape = find_shape(&sum, is_multi, publishes);
 	return sum.key_count > 0;
 }
 

@@ -513,12 +513,9 @@ note_change(struct script_round *round, const struct script_request *request,
 		script_taken_add(&round->refusals, taken_bytes);
 	if (!is_last || round->count > 0 || round->is_continued ||
 	    !(round->is_disk_short || round->has_limits) ||
-	    !overlay_measure(
-		round->overlay, buffer_size(&round->published) > 0, &change))
+	    !overlay_measure(round->overlay, request->is_multi,
+		buffer_size(&round->published) > 0, &change))
 		return;
-	/* A script can remove a job and record it in one step. */
-	if (!request->is_multi)
-		change.shape = SHAPE_OTHER;
 	script_change_add(&round->refusals, &change);
 }
 
