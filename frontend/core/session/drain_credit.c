@@ -26,6 +26,9 @@
 /* A push is judged by its name, its key and its first element. */
 #define PUSH_WORDS 3u
 
+/* An HSET of one field, or a ZADD of one member. */
+#define PAIR_WORDS 4u
+
 static bool
 is_mutation_of(const struct command *command, enum value_type type)
 {
@@ -112,21 +115,30 @@ drain_credit_is_return(const struct slice *words, uint32_t count)
 	    !contains(words[2], "\"retries\": 0");
 }
 
-/* A job can run for longer than the ledger keeps its pop, so none is needed. */
+/* Returns false unless the request is one command of at least `count` words. */
 static bool
-is_return(struct slice bytes)
+take_words(struct slice bytes, struct slice *out, uint32_t count)
 {
 	struct script_request request;
-	struct slice words[PUSH_WORDS];
-	uint32_t count;
+	uint32_t total;
 
 	CHECK(script_request_next(&bytes, &request));
-	if (!request.is_command || !u32_take(&request.text, &count))
+	if (!request.is_command || !u32_take(&request.text, &total))
 		return false;
-	for (uint32_t i = 0; i < PUSH_WORDS; i++)
-		if (!sized_take(&request.text, &words[i]))
+	for (uint32_t i = 0; i < count; i++)
+		if (!sized_take(&request.text, &out[i]))
 			return false;
-	return drain_credit_is_return(words, count);
+	return true;
+}
+
+/* A job can run for longer than the ledger keeps its pop, so none is needed. */
+static bool
+is_return(struct slice request)
+{
+	struct slice words[PUSH_WORDS];
+
+	return take_words(request, words, PUSH_WORDS) &&
+	    drain_credit_is_return(words, PUSH_WORDS);
 }
 
 /* Returns the least size of a job that can have grown to `bytes`. */
@@ -136,6 +148,46 @@ least_job_bytes(uint64_t bytes)
 	return u64_max(1,
 	    u64_excess(bytes, JOB_GROWTH_BYTES) * JOB_GROWTH_DIVISOR /
 		(JOB_GROWTH_DIVISOR + 1));
+}
+
+/*
+ * RQ sets two fields of a running job outside its transactions. To delay a
+ * retry, it marks the job as scheduled, and then adds it to the schedule.
+ * Producers send that ZADD too, so the mark pays for it.
+ */
+static bool
+pay_for_mark(struct pop_ledger *ledger, const struct drain_write *write)
+{
+	struct slice words[PAIR_WORDS];
+	bool is_scheduled;
+
+	if (write->request.size > RECORD_BYTES_MAX ||
+	    !take_words(write->request, words, PAIR_WORDS) ||
+	    !slice_is_word(words[0], "hset") ||
+	    !slice_starts_with(words[1], slice_of_string("rq:job:")))
+		return false;
+	is_scheduled = slice_is_word(words[3], "scheduled");
+	if (!is_scheduled && !slice_is_word(words[2], "last_heartbeat"))
+		return false;
+	if (!pop_ledger_spend(
+		ledger, write->change.database, write->request.size))
+		return false;
+	if (is_scheduled)
+		*write->taken_bytes = words[1].size;
+	return true;
+}
+
+static bool
+follows_mark(const struct drain_write *write)
+{
+	struct slice words[PAIR_WORDS];
+
+	if (!take_words(write->request, words, PAIR_WORDS) ||
+	    !slice_starts_with(words[1], slice_of_string("rq:scheduled:")) ||
+	    least_job_bytes(write->change.grown_bytes) > *write->taken_bytes)
+		return false;
+	*write->taken_bytes = 0;
+	return true;
 }
 
 /*
@@ -179,9 +231,9 @@ pay_for_shape(
 		    pop_ledger_spend(ledger, change->database, record_bytes);
 	case SHAPE_MEMBER:
 		/* A job can run for longer than the ledger keeps its pop. */
-		return write->has_failed_job;
+		return write->has_failed_job || follows_mark(write);
 	case SHAPE_OTHER:
-		break;
+		return pay_for_mark(ledger, write);
 	}
 	return false;
 }

@@ -9,6 +9,7 @@
  *   claim   Celery pops a job, and then stores it as unacknowledged.
  *   retry   Sidekiq pops a job, and stores it in a sorted set if it fails.
  *   return  Sidekiq pushes an unfinished job back, and Celery a failed one.
+ *   mark    RQ notes that a job has ended, and schedules it if it has failed.
  *   record  RQ and Celery do not start or continue without small writes.
  *
  * The caller bounds what these writes add together: by the allowance of a
@@ -49,7 +50,7 @@ bool drain_credit_is_return(const struct slice *words, uint32_t count);
 bool drain_credit_covers(const struct drain_write *write);
 
 /*
- * Pays for a push, a claim, a retry, a return or a record. Returns false if the
+ * Pays for a push, a claim, a retry, a return, a mark or a record. Returns false if the
  * write is none of them, or no credit is left. `stores_all`: overwriting costs
  * space too.
  */
