@@ -18,7 +18,7 @@ may_earn_credit(const struct resp *resp, const struct request *request)
 	return drain_credit_is_possible(
 		   batch_builder_since(request->batch, &request->begun),
 		   resp->scripts.taken_bytes) ||
-	    drain_credit_is_return(resp->call.arguments, resp->call.count);
+	    drain_credit_is_worker_push(resp->call.arguments, resp->call.count);
 }
 
 bool

@@ -101,11 +101,9 @@ contains(struct slice job, const char *text)
  * The producers of Sidekiq push on the left, and those of Celery count 0
  * retries. JSON escapes the quotes in a string, so only names of members match.
  */
-bool
-drain_credit_is_return(const struct slice *words, uint32_t count)
+static bool
+is_return(const struct slice *words)
 {
-	if (count < PUSH_WORDS)
-		return false;
 	if (slice_is_word(words[0], "rpush"))
 		return contains(words[2], "\"jid\":") &&
 		    contains(words[2], "\"enqueued_at\":");
@@ -113,6 +111,21 @@ drain_credit_is_return(const struct slice *words, uint32_t count)
 	    contains(words[2], "\"delivery_tag\": ") &&
 	    contains(words[2], "\"retries\": ") &&
 	    !contains(words[2], "\"retries\": 0");
+}
+
+/* The next task of a Celery chain, or any other that a task has sent. */
+static bool
+is_successor(const struct slice *words)
+{
+	return slice_is_word(words[0], "lpush") &&
+	    contains(words[2], "\"delivery_tag\": ") &&
+	    contains(words[2], "\"parent_id\": \"");
+}
+
+bool
+drain_credit_is_worker_push(const struct slice *words, uint32_t count)
+{
+	return count >= PUSH_WORDS && (is_return(words) || is_successor(words));
 }
 
 /* Returns false unless the request is one command of at least `count` words. */
@@ -131,14 +144,22 @@ take_words(struct slice bytes, struct slice *out, uint32_t count)
 	return true;
 }
 
-/* A job can run for longer than the ledger keeps its pop, so none is needed. */
+/*
+ * A job can run for longer than the ledger keeps its pop, so a return needs
+ * none. A task can have any number of successors. They use the budget, or they
+ * could take all the room that claims need.
+ */
 static bool
-is_return(struct slice request)
+pay_for_worker_push(struct pop_ledger *ledger, const struct drain_write *write)
 {
 	struct slice words[PUSH_WORDS];
 
-	return take_words(request, words, PUSH_WORDS) &&
-	    drain_credit_is_return(words, PUSH_WORDS);
+	if (!take_words(write->request, words, PUSH_WORDS))
+		return false;
+	return is_return(words) ||
+	    (is_successor(words) &&
+		pop_ledger_spend(
+		    ledger, write->change.database, write->change.grown_bytes));
 }
 
 /* Returns the least size of a job that can have grown to `bytes`. */
@@ -218,7 +239,7 @@ pay_for_shape(
 
 	switch (change->shape) {
 	case SHAPE_PUSH:
-		if (is_return(write->request))
+		if (pay_for_worker_push(ledger, write))
 			return true;
 		if (least_job_bytes(change->grown_bytes) > *write->taken_bytes)
 			return false;

@@ -9,6 +9,7 @@
  *   claim   Celery pops a job, and then stores it as unacknowledged.
  *   retry   Sidekiq pops a job, and stores it in a sorted set if it fails.
  *   return  Sidekiq pushes an unfinished job back, and Celery a failed one.
+ *   step    Celery pushes the next task of a chain.
  *   mark    RQ notes that a job has ended, and schedules it if it has failed.
  *   record  RQ and Celery do not start or continue without small writes.
  *
@@ -43,16 +44,15 @@ struct drain_write {
 bool
 drain_credit_is_possible(struct batch_cursor commands, uint64_t taken_bytes);
 
-/* Returns true if a command is a return. `words` begin with its name. */
-bool drain_credit_is_return(const struct slice *words, uint32_t count);
+/* Returns true for a return or a step. `words` begin with the command. */
+bool drain_credit_is_worker_push(const struct slice *words, uint32_t count);
 
 /* Returns true if the write's own removals cover what it adds. */
 bool drain_credit_covers(const struct drain_write *write);
 
 /*
- * Pays for a push, a claim, a retry, a return, a mark or a record. Returns false if the
- * write is none of them, or no credit is left. `stores_all`: overwriting costs
- * space too.
+ * Pays for one of the writes that follow a removal. Returns false for others,
+ * or if no credit is left. `stores_all`: overwriting costs space too.
  */
 bool drain_credit_pay(struct pop_ledger *ledger,
     const struct drain_write *write, bool stores_all);
