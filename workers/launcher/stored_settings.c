@@ -156,7 +156,7 @@ stored_settings_apply(const struct translation *translation,
     const struct users *users, const char *store, struct store_record *record,
     struct error *err)
 {
-	struct slice denials = buffer_slice(&users->denials);
+	struct slice denials = buffer_slice(&users->default_denials);
 	bool changes_denials =
 	    denials.size > 0 || buffer_size(&record->denials) > 0;
 	bool declares_default =

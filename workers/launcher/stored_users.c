@@ -86,11 +86,25 @@ remove_former_users(struct private_node *node, const struct users *users,
 }
 
 static enum status
+set_with_own_denials(struct private_node *node,
+    const struct declared_user *user, struct slice rules, struct error *err)
+{
+	struct buffer all = {0};
+	enum status status;
+
+	buffer_append_slice(&all, rules);
+	buffer_append_slice(&all, buffer_slice(&user->own_denials));
+	status = stored_users_set(node, user->name, buffer_slice(&all), err);
+	buffer_forget(&all);
+	return status;
+}
+
+static enum status
 store_user(struct private_node *node, const struct declared_user *user,
     bool is_unchanged, struct error *err)
 {
 	enum status status =
-	    stored_users_set(node, user->name, buffer_slice(&user->rules), err);
+	    set_with_own_denials(node, user, buffer_slice(&user->rules), err);
 
 	if (status == STATUS_OK ||
 	    (status == STATUS_UNAVAILABLE && is_unchanged &&

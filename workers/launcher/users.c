@@ -15,6 +15,13 @@ append_rule(struct buffer *rules, const char *sign, struct slice rule)
 	buffer_append_byte(rules, '\0');
 }
 
+static void
+declared_user_deinit(struct declared_user *user)
+{
+	buffer_forget(&user->rules);
+	buffer_deinit(&user->own_denials);
+}
+
 /* Applies the rules to a scratch user. Passwords are not hashed for that. */
 static enum status
 check_rules(struct declared_user *declared, struct error *err)
@@ -38,6 +45,7 @@ check_rules(struct declared_user *declared, struct error *err)
 		    strchr("+-~%&(", rule.data[0]) != NULL)
 			error_wrap(err, "%.*s", TEXT_SHOWN(rule, 40));
 	}
+	user_restrict_own_commands(user, &declared->own_denials);
 	declared->is_on = user->is_on;
 	declared->needs_no_password = user->needs_no_password;
 	user_close(user);
@@ -48,6 +56,7 @@ static enum status
 load_denials(struct users *users, struct slice names, struct error *err)
 {
 	struct declared_user scratch = {0};
+	enum status status;
 	size_t start = 0;
 
 	for (size_t i = 0; i <= names.size; i++) {
@@ -58,10 +67,15 @@ load_denials(struct users *users, struct slice names, struct error *err)
 			    slice_of(names.data + start, i - start));
 		start = i + 1;
 	}
-	scratch.rules = users->denials;
-	return check_rules(&scratch, err) == STATUS_OK
-	    ? STATUS_OK
-	    : error_wrap(err, "REDIS_DISABLE_COMMANDS");
+	append_rule(&scratch.rules, "+@all", SLICE_EMPTY);
+	buffer_append_slice(&scratch.rules, buffer_slice(&users->denials));
+	status = check_rules(&scratch, err);
+	buffer_replace(&users->default_denials, buffer_slice(&users->denials));
+	buffer_append_slice(
+	    &users->default_denials, buffer_slice(&scratch.own_denials));
+	declared_user_deinit(&scratch);
+	return status == STATUS_OK ? STATUS_OK
+				   : error_wrap(err, "REDIS_DISABLE_COMMANDS");
 }
 
 /* `words` are the name and the rules, each followed by a NUL. */
@@ -185,9 +199,10 @@ void
 users_deinit(struct users *users)
 {
 	for (size_t i = 0; i < users->count; i++)
-		buffer_forget(&users->all[i].rules);
+		declared_user_deinit(&users->all[i]);
 	mem_free(users->all);
 	buffer_deinit(&users->denials);
+	buffer_deinit(&users->default_denials);
 }
 
 const struct declared_user *

@@ -18,6 +18,7 @@ struct declared_user {
 	char name[USER_NAME_BYTES_MAX + 1];
 	/* Each is followed by a NUL. They replace all rules of the user. */
 	struct buffer rules;
+	struct buffer own_denials; /* of KV commands, to follow `rules` */
 	bool is_on;
 	bool needs_no_password;
 };
@@ -30,6 +31,7 @@ struct users {
 	bool has_user_lines;
 	bool has_password; /* for the user "default", outside its rules */
 	struct buffer denials; /* such as "-flushall", each followed by a NUL */
+	struct buffer default_denials; /* with those of KV commands */
 };
 
 /*

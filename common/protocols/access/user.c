@@ -841,3 +841,52 @@ user_may_use_range(const struct user *user, unsigned database,
 {
 	return judge(user, database, uses, holds_for_range, start, end);
 }
+
+/* Rules that were written for Redis */
+
+static bool
+may_run(const struct user *user, const char *command)
+{
+	return command_set_has(&user->commands,
+	    (unsigned)command_set_find(slice_of_string(command)));
+}
+
+/* KV.LIST returns the values of every type. */
+static bool
+may_read_all_types(const struct user *user)
+{
+	static const char *const commands[] = {"get", "hgetall", "smembers",
+	    "lrange", "zrange", "xrange", "json.get", NULL};
+
+	for (size_t i = 0; commands[i] != NULL; i++)
+		if (!may_run(user, commands[i]))
+			return false;
+	return true;
+}
+
+static void
+deny_unless_named(struct user *user, const char *rule, struct buffer *out)
+{
+	const char *command = rule + 1;
+
+	if (!may_run(user, command) ||
+	    has_rule_on(user, slice_of_string(command)))
+		return;
+	user_apply_valid(user, rule);
+	if (out != NULL)
+		buffer_append(out, rule, strlen(rule) + 1);
+}
+
+void
+user_restrict_own_commands(struct user *user, struct buffer *out)
+{
+	bool lists = may_run(user, "scan") || may_run(user, "keys");
+	bool deletes = may_run(user, "del") || may_run(user, "unlink");
+
+	if (!lists || !may_read_all_types(user))
+		deny_unless_named(user, "-kv.list", out);
+	if (!lists)
+		deny_unless_named(user, "-kv.watch", out);
+	if (!lists || !deletes)
+		deny_unless_named(user, "-kv.delprefix", out);
+}

@@ -97,6 +97,14 @@ user_apply(struct user *user, struct slice rule, struct error *err) MUST_CHECK;
 /* Applies blank-separated rules that cannot fail, such as constants. */
 void user_apply_valid(struct user *user, const char *rules);
 
+/*
+ * For rules that were written for Redis, whose categories also grant the KV
+ * commands. Denies each that would do what the user may not do in Redis, unless
+ * a rule names it. Appends the new rules to `out`, each followed by a NUL; NULL
+ * is allowed.
+ */
+void user_restrict_own_commands(struct user *user, struct buffer *out);
+
 /* Adds a secret as secret.h writes it, or only a source to the one it has. */
 void user_add_secret(
     struct user *user, struct slice text, enum secret_source source);

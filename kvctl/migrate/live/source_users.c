@@ -59,44 +59,6 @@ apply_rules(struct user *user, struct slice rules, struct error *err)
 	return STATUS_OK;
 }
 
-static bool
-may_run(const struct user *user, const char *command)
-{
-	return command_set_has(&user->commands,
-	    (unsigned)command_set_find(slice_of_string(command)));
-}
-
-/* KV.LIST returns the values of every type. */
-static bool
-may_read_all_types(const struct user *user)
-{
-	static const char *const commands[] = {"get", "hgetall", "smembers",
-	    "lrange", "zrange", "xrange", "json.get", NULL};
-
-	for (size_t i = 0; commands[i] != NULL; i++)
-		if (!may_run(user, commands[i]))
-			return false;
-	return true;
-}
-
-/*
- * A category also grants the node's own commands, which the source's rules
- * cannot deny. They must not do what the user may not do in Redis.
- */
-static void
-deny_own_commands(struct user *user)
-{
-	bool lists = may_run(user, "scan") || may_run(user, "keys");
-	bool deletes = may_run(user, "del") || may_run(user, "unlink");
-
-	if (!(lists && may_read_all_types(user)) && may_run(user, "kv.list"))
-		user_apply_valid(user, "-kv.list");
-	if (!lists && may_run(user, "kv.watch"))
-		user_apply_valid(user, "-kv.watch");
-	if (!(lists && deletes) && may_run(user, "kv.delprefix"))
-		user_apply_valid(user, "-kv.delprefix");
-}
-
 static enum status
 convert(const struct setup_pass *pass, const struct source_user *copy,
     struct slice rules, struct error *err)
@@ -106,7 +68,7 @@ convert(const struct setup_pass *pass, const struct source_user *copy,
 		user_apply_valid(copy->user, "allchannels");
 	if (apply_rules(copy->user, rules, err) != STATUS_OK)
 		return err->code;
-	deny_own_commands(copy->user);
+	user_restrict_own_commands(copy->user, NULL);
 	if (user_is_name(copy->name))
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
