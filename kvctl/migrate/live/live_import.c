@@ -367,6 +367,9 @@ enum status
 live_import_begin(struct live_import *live, struct error *err)
 {
 	live->needs_snapshot = live->needs_snapshot || needs_snapshot(live);
+	live->accepts_restart =
+	    arguments_has(live->kvctl->arguments, OPTION_REPLACE) &&
+	    strcmp(live_import_mark(live).id, live->facts.replication.id) != 0;
 	if (fit_spool(live, err) != STATUS_OK)
 		return err->code;
 	live->link = replica_link_start(&live->address, live->spool);

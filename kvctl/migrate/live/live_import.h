@@ -69,6 +69,7 @@ struct live_import {
 
 	struct progress applied; /* of the copy */
 	bool needs_snapshot; /* the node's copy must not be resumed */
+	bool accepts_restart; /* by --replace, of one before this run */
 
 	/* Behind the copy: */
 	struct stream_applier *applier; /* NULL: there is none yet */

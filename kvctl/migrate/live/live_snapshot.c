@@ -37,25 +37,38 @@ live_import_is_mark(const void *context, struct slice key)
 	    memmem(key.data, key.size, range, strcspn(range, "=")) == NULL;
 }
 
-/* Ends a scan with CONFLICT at the first key that is not a mark. */
+struct key_search {
+	const struct live_import *live;
+	uint64_t ignored_count; /* of the keys that are yet to come */
+};
+
+/* Ends a scan with CONFLICT at the first key that is no mark, nor ignored. */
 static enum status
-find_key(void *live, const struct key_page *page, struct error *err)
+find_key(void *context, const struct key_page *page, struct error *err)
 {
-	for (size_t i = 0; i < page->count; i++)
-		if (!live_import_is_mark(live, page->entries[i].key))
+	struct key_search *search = context;
+
+	for (size_t i = 0; i < page->count; i++) {
+		if (live_import_is_mark(search->live, page->entries[i].key))
+			continue;
+		if (search->ignored_count == 0)
 			return error_set(
 			    err, STATUS_CONFLICT, "the node has keys");
+		search->ignored_count--;
+	}
 	return STATUS_OK;
 }
 
 /*
- * Lists the databases that have keys besides marks, as "0, 3". Covers the
- * targets whose marks have this phase.
+ * Lists the databases that have keys besides marks and the first
+ * `ignored_count` keys, as "0, 3". Covers the targets whose marks have this
+ * phase.
  */
 static enum status
 list_used_databases(struct live_import *live, enum import_phase phase,
-    char out[DATABASE_LIST_BYTES], struct error *err)
+    uint64_t ignored_count, char out[DATABASE_LIST_BYTES], struct error *err)
 {
+	struct key_search search = {live, ignored_count};
 	unsigned next = 0; /* several shards have database 0 */
 	size_t used = 0;
 
@@ -68,7 +81,7 @@ list_used_databases(struct live_import *live, enum import_phase phase,
 		     i <= target->last_database && used < DATABASE_LIST_BYTES;
 		     i++) {
 			if (node_link_scan(&target->writer.link, i,
-				&live->scope.keys, find_key, live,
+				&live->scope.keys, find_key, &search,
 				err) == STATUS_OK)
 				continue;
 			if (err->code != STATUS_CONFLICT)
@@ -108,7 +121,7 @@ live_import_check_target(struct live_import *live, struct error *err)
 
 	if (has_replace(live))
 		return STATUS_OK;
-	if (list_used_databases(live, IMPORT_NONE, used, err) != STATUS_OK)
+	if (list_used_databases(live, IMPORT_NONE, 0, used, err) != STATUS_OK)
 		return err->code;
 	if (used[0] == '\0')
 		return live_import_owns_libraries(live) &&
@@ -126,27 +139,28 @@ live_import_check_target(struct live_import *live, struct error *err)
 }
 
 /*
- * A source without persistence is empty after a restart. The node may then have
- * the only copy of the data.
+ * After a restart, a source without persistence has only what its clients have
+ * written since. The node may then have the only copy of the data.
  */
 static enum status
-check_empty_snapshot(
-    struct live_import *live, const struct copy_name *copy, struct error *err)
+check_for_lost_keys(struct live_import *live, const struct copy_name *copy,
+    uint64_t key_count, struct error *err)
 {
 	char used[DATABASE_LIST_BYTES];
 
 	if (live_import_mark(live).phase != IMPORT_FOLLOWING ||
-	    has_replace(live) ||
+	    live->accepts_restart ||
 	    strcmp(copy->id, live_import_mark(live).id) == 0)
 		return STATUS_OK;
-	if (list_used_databases(live, IMPORT_FOLLOWING, used, err) != STATUS_OK)
+	if (list_used_databases(
+		live, IMPORT_FOLLOWING, 2 * key_count, used, err) != STATUS_OK)
 		return err->code;
 	if (used[0] == '\0')
 		return STATUS_OK;
 	return error_set(err, STATUS_INVALID,
-	    "the source has restarted without keys, and the node still has the "
-	    "imported ones; --finish keeps them and ends the import, --replace "
-	    "deletes them");
+	    "the source has restarted or failed over without most of its keys, "
+	    "and the node still has them; --finish keeps them and ends the "
+	    "import, a new run with --replace deletes them");
 }
 
 static enum status
@@ -254,8 +268,7 @@ verify_snapshot(struct live_import *live, struct import_options options,
 		    "node's keys are unchanged. --max-errors %" PRIu64
 		    " continues without them",
 		    counts.wrong, counts.wrong);
-	return counts.written == 0 ? check_empty_snapshot(live, copy, err)
-				   : STATUS_OK;
+	return check_for_lost_keys(live, copy, counts.written, err);
 }
 
 /* Writes the keys, and then the mark from which the stream is applied. */
@@ -289,6 +302,7 @@ write_snapshot(struct live_import *live, const struct import_options *options,
 	if (target_marks_write(&live->targets, &mark, err) != STATUS_OK)
 		return err->code;
 	live->needs_snapshot = false;
+	live->accepts_restart = false;
 	return spool_drop_copy(live->spool, copy, err);
 }
 
