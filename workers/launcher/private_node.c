@@ -193,3 +193,15 @@ private_node_stop(
 	    ? report_exit(exit_code, err)
 	    : status;
 }
+
+bool
+private_node_reply_has(const struct private_node *node, const char *text)
+{
+	struct slice reply = buffer_slice(&node->reply);
+	struct resp_token token;
+
+	while (resp_reply_next(&reply, &token) == RESP_READ_OK)
+		if (slice_equal(token.text, slice_of_string(text)))
+			return true;
+	return false;
+}

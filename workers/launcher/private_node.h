@@ -48,4 +48,7 @@ bool private_node_accepts(
 enum status private_node_stop(struct private_node *node, enum status status,
     struct error *err) MUST_CHECK;
 
+/* Returns true if any string in the last reply is `text`. */
+bool private_node_reply_has(const struct private_node *node, const char *text);
+
 #endif

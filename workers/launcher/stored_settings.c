@@ -6,18 +6,6 @@
 #include "common/protocols/resp/resp_reply.h"
 #include "workers/launcher/stored_users.h"
 
-static bool
-reply_has(const struct private_node *node, const char *text)
-{
-	struct slice reply = buffer_slice(&node->reply);
-	struct resp_token token;
-
-	while (resp_reply_next(&reply, &token) == RESP_READ_OK)
-		if (slice_equal(token.text, slice_of_string(text)))
-			return true;
-	return false;
-}
-
 /* `classes` is NULL if the option was removed. */
 static enum status
 apply_keyspace_events(struct private_node *node, const char *classes,
@@ -117,7 +105,8 @@ apply_to_default(struct private_node *node, const char *password,
 	if (password[0] != '\0') {
 		buffer_printf(
 		    &rules, "on%cresetpass%c>%s%c", 0, 0, password, 0);
-		if (reply_has(node, "off") && reply_has(node, "-@all"))
+		if (private_node_reply_has(node, "off") &&
+		    private_node_reply_has(node, "-@all"))
 			buffer_append(&rules, all_rights, sizeof(all_rights));
 	}
 	buffer_append_slice(&rules, denials);

@@ -29,9 +29,14 @@ stored_users_set(struct private_node *node, const char *name,
 	return status;
 }
 
+enum summed_rules {
+	ALL_RULES,
+	RULES_OF_LINES, /* without disabled commands and the password */
+};
+
 /* Leaves the passwords out, because this checksum is cheap to guess at. */
 static uint64_t
-sum_rules(const struct users *users)
+sum_rules(const struct users *users, enum summed_rules summed)
 {
 	uint64_t sum = 0;
 	struct slice rule;
@@ -39,6 +44,8 @@ sum_rules(const struct users *users)
 	for (size_t i = 0; i < users->count; i++) {
 		struct slice rest = buffer_slice(&users->all[i].rules);
 
+		if (summed == RULES_OF_LINES)
+			rest.size = users->all[i].line_bytes;
 		sum = checksum64(slice_of_string(users->all[i].name), sum);
 		while (text_cut(&rest, '\0', &rule)) {
 			if (rule.data[0] == '>' || rule.data[0] == '<')
@@ -47,6 +54,21 @@ sum_rules(const struct users *users)
 		}
 	}
 	return sum;
+}
+
+/* An archive of the volume keeps only the seconds of a file's time. */
+static uint64_t
+stamp_file(const struct users *users, enum summed_rules summed)
+{
+	struct stat info;
+	int64_t fields[2];
+
+	if (users->count == 0 || stat(users->file, &info) != 0)
+		return 0;
+	fields[0] = info.st_size;
+	fields[1] = info.st_mtime;
+	return checksum64(
+	    slice_of(fields, sizeof(fields)), sum_rules(users, summed));
 }
 
 static bool
@@ -113,29 +135,65 @@ store_user(struct private_node *node, const struct declared_user *user,
 	return error_wrap(err, "cannot store the user %s", user->name);
 }
 
-/* The password may have changed, although the ACL file has not. */
+/* A user that was deleted before ACL SAVE stays deleted. */
 static enum status
-keep_saved_users(
-    struct private_node *node, const struct users *users, struct error *err)
+deny_saved_user(struct private_node *node, const struct declared_user *user,
+    struct slice denials, struct error *err)
+{
+	const char *get[] = {"ACL", "GETUSER", user->name, NULL};
+
+	if (private_node_call(node, get, err) != STATUS_OK)
+		return err->code;
+	return private_node_reply_has(node, "flags")
+	    ? set_with_own_denials(node, user, denials, err)
+	    : STATUS_OK;
+}
+
+/* The options may have changed, although the ACL file has not. */
+static enum status
+keep_saved_users(struct private_node *node, const struct users *users,
+    bool is_unchanged, struct error *err)
 {
 	const struct declared_user *user =
 	    users_find(users, slice_of_string(USERS_DEFAULT));
+	struct slice denials = buffer_slice(&users->denials);
+	bool adds_denials = !is_unchanged && denials.size > 0;
 
+	for (size_t i = 0; adds_denials && i < users->count; i++)
+		if (deny_saved_user(node, &users->all[i], denials, err) !=
+		    STATUS_OK)
+			return error_wrap(err, "cannot store the user %s",
+			    users->all[i].name);
 	return user != NULL && users->has_password
-	    ? store_user(node, user, true, err)
+	    ? store_user(node, user, is_unchanged, err)
 	    : STATUS_OK;
+}
+
+static enum status
+record_rules(const char *store, struct store_record *record, uint64_t rules,
+    struct error *err)
+{
+	if (record->rules == rules)
+		return STATUS_OK;
+	record->rules = rules;
+	return store_record_write(store, record, err);
 }
 
 enum status
 stored_users_apply(struct private_node *node, const struct users *users,
     const char *store, struct store_record *record, struct error *err)
 {
-	uint64_t rules = sum_rules(users);
+	uint64_t rules = sum_rules(users, ALL_RULES);
 	bool is_unchanged = rules != 0 && rules == record->rules;
 
 	if (record->saved_users != 0) {
-		if (record->saved_users == stored_users_describe(users).stamp)
-			return keep_saved_users(node, users, err);
+		/* The stamp of release 0.7.0 covers all rules. */
+		if (record->saved_users == stamp_file(users, RULES_OF_LINES) ||
+		    record->saved_users == stamp_file(users, ALL_RULES))
+			return keep_saved_users(
+				   node, users, is_unchanged, err) == STATUS_OK
+			    ? record_rules(store, record, rules, err)
+			    : err->code;
 		record->saved_users = 0;
 		if (store_record_write(store, record, err) != STATUS_OK)
 			return err->code;
@@ -157,27 +215,17 @@ stored_users_apply(struct private_node *node, const struct users *users,
 		if (store_user(node, &users->all[i], is_unchanged, err) !=
 		    STATUS_OK)
 			return err->code;
-	if (record->rules == rules)
-		return STATUS_OK;
-	record->rules = rules;
-	return store_record_write(store, record, err);
+	return record_rules(store, record, rules, err);
 }
 
-/* An archive of the volume keeps only the seconds of a file's time. */
 struct users_source
 stored_users_describe(const struct users *users)
 {
-	struct users_source source = {.has_user_lines = users->has_user_lines};
-	struct stat info;
+	struct users_source source = {.has_user_lines = users->has_user_lines,
+	    .stamp = stamp_file(users, RULES_OF_LINES)};
 
 	if (users->count > 0)
 		snprintf(source.file, sizeof(source.file), "%s", users->file);
-	if (stat(source.file, &info) == 0) {
-		const int64_t fields[] = {info.st_size, info.st_mtime};
-
-		source.stamp = checksum64(
-		    slice_of(fields, sizeof(fields)), sum_rules(users));
-	}
 	return source;
 }
 

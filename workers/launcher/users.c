@@ -101,6 +101,7 @@ declare_user(struct users *users, const struct translation *translation,
 	if (translation->grants_channels)
 		append_rule(&user->rules, "&*", SLICE_EMPTY);
 	buffer_append_slice(&user->rules, words);
+	user->line_bytes = buffer_size(&user->rules);
 	buffer_append_slice(&user->rules, buffer_slice(&users->denials));
 	if (check_rules(user, err) != STATUS_OK)
 		return err->code;

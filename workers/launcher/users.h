@@ -18,6 +18,7 @@ struct declared_user {
 	char name[USER_NAME_BYTES_MAX + 1];
 	/* Each is followed by a NUL. They replace all rules of the user. */
 	struct buffer rules;
+	size_t line_bytes; /* of `rules`, before those that options add */
 	struct buffer own_denials; /* of KV commands, to follow `rules` */
 	bool is_on;
 	bool needs_no_password;
