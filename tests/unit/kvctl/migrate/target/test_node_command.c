@@ -126,7 +126,7 @@ static void
 a_batch_is_parted_at_its_cuts(void)
 {
 	struct command_batch batch = {0};
-	char name[20];
+	char name[IMPORT_COMMAND_NAME_BYTES];
 
 	for (uint32_t i = 0; i < 10; i++) {
 		struct slice words[WORDS_MAX];
@@ -149,7 +149,7 @@ a_batch_is_parted_at_its_cuts(void)
 	CU_ASSERT_TRUE(slice_equal(
 	    slice_of(buffer_slice(&batch.bytes).data, batch.cuts[0].bytes),
 	    slice_of_string("*2\r\n$4\r\nINCR\r\n$1\r\nb\r\n")));
-	command_batch_name(&batch, 1, name, sizeof(name));
+	command_batch_name(&batch, 1, name);
 	CU_ASSERT_STRING_EQUAL(name, "SET a 1");
 	command_batch_deinit(&batch);
 }
