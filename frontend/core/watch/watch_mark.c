@@ -100,8 +100,9 @@ watch_mark_is_gap(const struct change *change)
 {
 	if (!slice_equal(change->key, slice_of_string(WATCHED_KEY)))
 		return change_is_expiry_gap(change);
+	/* A watch that reads the first mark has a cursor from before it. */
 	return change->kind == CHANGE_DELETE ||
-	    decode_kind(change->value) == WATCH_MARK_LATE;
+	    decode_kind(change->value) != WATCH_MARK_RENEWED;
 }
 
 /* Keeping the entry */
@@ -179,6 +180,7 @@ watch_marker_renew(struct watch_marker *marker)
 		return;
 	}
 	marker->read_count++;
+	marker->sequence = mark.sequence;
 	/* An older entry could be deleted before a new watch has started. */
 	marker->is_marked = mark.sequence != 0 && mark.age_ms < KEEP_MS / 2;
 	if (mark.sequence == 0 || mark.age_ms >= RENEW_MS || marker->owes_gap)

@@ -11,7 +11,8 @@
  * enum watch_mark_kind (u8). A reader ignores further bytes.
  *
  * Failure    If the entry cannot be written, as on a full disk, watches start
- *            without it. The write is retried, and then gives them a gap.
+ *            without it. The write is retried, and then gives them a gap,
+ *            also where they have resumed at another worker.
  * Threads    All on the loop's thread.
  */
 #ifndef FRONTEND_CORE_WATCH_WATCH_MARK_H
@@ -52,6 +53,7 @@ struct watch_marker {
 	struct cold_wait cold;
 	uint64_t read_count;
 	uint64_t next_check_ms;
+	uint64_t sequence; /* of the entry at the last check */
 	bool is_marked; /* at the last check */
 	bool has_failed; /* the last check, or its write */
 	bool owes_gap;
