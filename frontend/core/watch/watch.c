@@ -173,8 +173,6 @@ open_reader(struct watcher *watcher, uint64_t history, bool *is_gap)
 		is_ahead(watcher)) ||
 	    (watcher->session != NULL && !watch_marker_admit(&watch->marker)) ||
 	    !watch_hub_is_live(watch, &sequence) ||
-	    /* The store shows the mark a moment before the feed does. */
-	    (watcher->session != NULL && sequence < watch->marker.sequence) ||
 	    !feed_reader_open(watch->feed, sequence, &watcher->reader))
 		return false;
 	*is_gap = watcher->has_place;

@@ -180,7 +180,6 @@ watch_marker_renew(struct watch_marker *marker)
 		return;
 	}
 	marker->read_count++;
-	marker->sequence = mark.sequence;
 	/* An older entry could be deleted before a new watch has started. */
 	marker->is_marked = mark.sequence != 0 && mark.age_ms < KEEP_MS / 2;
 	if (mark.sequence == 0 || mark.age_ms >= RENEW_MS || marker->owes_gap)

@@ -53,7 +53,6 @@ struct watch_marker {
 	struct cold_wait cold;
 	uint64_t read_count;
 	uint64_t next_check_ms;
-	uint64_t sequence; /* of the entry at the last check */
 	bool is_marked; /* at the last check */
 	bool has_failed; /* the last check, or its write */
 	bool owes_gap;
