@@ -190,7 +190,7 @@ clear_target(struct live_import *live, const struct copy_name *copy,
 	    .copy = *copy,
 	    .holds_fields = contents->has_field_deadlines};
 	bool is_resync = live_import_mark(live).copy.id[0] != '\0';
-	/* The indexes of an earlier copy cannot be told from the node's own. */
+	/* Nothing records which indexes an earlier copy has created. */
 	bool drops_indexes = import_takes_indexes(live->kvctl) &&
 	    (has_replace(live) || (is_resync && has_indexes));
 
